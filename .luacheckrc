@@ -8,7 +8,7 @@ local seen_by_policies = {
     "exec", "http", "tcp", "sleep", "parallel", "retry", "deadline", "log", "now", "wall", "random", "secret",
     "active_unhealthy_for", "preferred_healthy_for",
     "all_clear", "all", "any", "negate", "not_flapping", "within_hours",
-    "grace", "better_place", "not_isolated", "address", "mail", "ping", "ssh",
+    "grace", "move_would_help", "not_isolated", "address", "mail", "ping", "ssh",
     "script_file",
     "damped", "hysteresis", "check", "step", "migrating", "rewriter", "failover_settings", "failover_config", "to_base64", "from_base64",
 }
@@ -33,15 +33,16 @@ end
 local seen_by_scenarios = {
     "scenario", "set", "running", "at", "step", "ends", "expect",
     "crash", "hang", "recover", "crash_service", "hang_service", "recover_service", "refuse_stop", "refuse_start",
-    "obey", "bring_up", "bring_down", "cut", "lossy", "slow", "restore_link", "lose_share", "read_only_share",
+    "allow_start_stop",
+    "bring_up", "bring_down", "cut", "lossy", "slow", "restore_link", "lose_share", "read_only_share",
     "restore_share", "jump_clock", "drift_clock", "action_fails", "action_slow", "action_lies", "action_denies",
     "action_works", "fence_fails", "fence_lies", "fence_works", "veto", "no_veto", "fill_disk", "free_disk",
     "fill_node_disk", "delay_writes", "hang_watcher", "shut_down", "crash_loop", "fail_unit", "run_outside_unit", "end_outside_unit",
     "slow_start", "slow_stop", "queue_start", "survive_stop", "survive_kill",
-    "postpone", "hang_baton", "recover_baton", "kill_guardian", "lose_store", "restore_store", "restore_store_late",
+    "postpone", "hang_daemon", "recover_daemon", "kill_guardian", "lose_store", "restore_store", "restore_store_late",
     "replace", "action_late", "action_twice",
-    "roll_back_store", "lose_fencing_token", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "give_address_back", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "confirm_stopped", "maintenance",
-    "maintenance_over", "maintenance", "maintenance_over",
+    "roll_back_store", "lose_fencing_token", "slow_service", "jam_service", "hang_disk", "refuse_login", "miss_address", "break_service", "steal_address", "release_address", "kill_daemon", "start_daemon", "failover", "failback", "drill", "fence_drill", "pause", "resume", "confirm_stopped", "maintenance",
+    "end_maintenance",
     "alert", "reload", "second_group",
 }
 files["tests/scenario/**/*.lua"] = closed(seen_by_scenarios)

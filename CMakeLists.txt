@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(baton VERSION 0.1.0 LANGUAGES C DESCRIPTION "Failover controller: one service, exactly one server")
+project(baton VERSION 1.0.0 LANGUAGES C DESCRIPTION "Failover controller: one service, exactly one server")
 
 include(GNUInstallDirs)
 
@@ -9,19 +9,19 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
 endif()
-# Assertions stay on in release builds. -O3 takes a tenth longer to compile, and makes nothing quicker.
+# Assertions stay on in release builds. -O3 compiles 10 % more slowly and runs no faster.
 string(REPLACE "-DNDEBUG" "" CMAKE_C_FLAGS_RELEASE "${CMAKE_C_FLAGS_RELEASE}")
 string(REPLACE "-O3" "-O2" CMAKE_C_FLAGS_RELEASE "${CMAKE_C_FLAGS_RELEASE}")
 string(REPLACE "-DNDEBUG" "" CMAKE_C_FLAGS_RELWITHDEBINFO "${CMAKE_C_FLAGS_RELWITHDEBINFO}")
 
 option(BATON_SANITIZE "build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
-option(BATON_COVERAGE "count what is run, also by what is killed, for llvm-cov; needs clang" OFF)
+option(BATON_COVERAGE "record coverage for llvm-cov, also in killed processes; needs clang" OFF)
 option(BATON_FUZZ "build for libFuzzer; needs clang and BATON_SANITIZE" OFF)
 
 add_compile_definitions(_GNU_SOURCE BATON_VERSION="${PROJECT_VERSION}")
 add_compile_options(-Wall -Wextra -Wshadow -Wpointer-arith -Wstrict-prototypes -Wmissing-prototypes
                     -Wvla -Wwrite-strings -Wundef -Wformat=2 -fno-common)
-# Texts are cut on purpose: every buffer for people has a named size.
+# Messages are truncated on purpose: each of their buffers has a named size.
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-format-truncation)
 endif()
@@ -41,11 +41,11 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_link_options(-pie -Wl,-z,relro -Wl,-z,now)
 endif()
 if(BATON_COVERAGE)
-  # Processes of one program count in one file at once.
+  # All processes of a program update one file of counters.
   add_compile_options(-fprofile-instr-generate -fcoverage-mapping -fprofile-update=atomic
                       "SHELL:-mllvm -runtime-counter-relocation")
   add_link_options(-fprofile-instr-generate)
-  # By this and not by its environment, which no child of batond gets, a program knows where to count.
+  # The file name is compiled in, because batond clears the environment of its children.
   file(WRITE ${PROJECT_BINARY_DIR}/counts.c
        "const char __llvm_profile_filename[] = \"${PROJECT_BINARY_DIR}/counts/%m%c.profraw\";\n")
   add_library(counts OBJECT ${PROJECT_BINARY_DIR}/counts.c)
@@ -55,14 +55,14 @@ include_directories(core tools)
 add_link_options(-Wl,--as-needed)
 
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(LUA REQUIRED IMPORTED_TARGET lua5.4)
+pkg_search_module(LUA REQUIRED IMPORTED_TARGET lua5.4 lua-5.4 lua>=5.4)
 pkg_check_modules(XML REQUIRED IMPORTED_TARGET libxml-2.0)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(EVENT REQUIRED IMPORTED_TARGET libevent_core libevent_extra libevent_pthreads)
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
 pkg_check_modules(TLS REQUIRED IMPORTED_TARGET libevent_openssl libssl libcrypto)
 pkg_check_modules(GSSAPI REQUIRED IMPORTED_TARGET krb5-gssapi krb5)
-# CMake 3.25 reads their "-isystem" in one way at first and in another ever after, and would build all again.
+# CMake 3.25 parses their "-isystem" differently on its second run, which would rebuild everything.
 list(REMOVE_ITEM GSSAPI_CFLAGS -isystem)
 list(TRANSFORM GSSAPI_CFLAGS REPLACE "^-I" "")
 list(FILTER GSSAPI_CFLAGS INCLUDE REGEX "^/")
@@ -94,10 +94,16 @@ endfunction()
 foreach(folder base engine system config live sim api check programs)
   add_subdirectory(core/${folder})
 endforeach()
-foreach(folder baton migrate man completion systemd monitoring)
+foreach(folder baton migrate manual completion systemd monitoring)
   add_subdirectory(tools/${folder})
 endforeach()
 add_subdirectory(policies)
+
+# In the build folder, the programs find the Lua library and the policies of this tree: see config_shipped_file_path().
+foreach(folder core/programs/batond tools/baton tools/migrate)
+  file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/${folder})
+  file(CREATE_LINK ${PROJECT_SOURCE_DIR}/lua ${PROJECT_BINARY_DIR}/${folder}/baton-lua SYMBOLIC)
+endforeach()
 
 enable_testing()
 add_subdirectory(tests EXCLUDE_FROM_ALL)

@@ -1,8 +1,8 @@
---- What a policy gets unless it says otherwise: settings, probes, health, remediation, transitions and the fence.
---
--- `policy { … }` calls defaults.complete. Probes of the policy are added to the default ones, and replace those of
--- the same name; `false` removes one. Every other key replaces its default, but transitions and restarts always wait
--- for the requirements (requirements.lua).
+--- The default settings, probes, health function, remediation, transitions and fences of a policy.
+---
+--- `policy { … }` calls defaults.complete. The policy's probes are added to the default ones, and replace those of the
+--- same name; `false` removes a probe. Every other key replaces its default, but transitions and restarts always wait
+--- for the requirements (requirements.lua).
 
 local disk          = require "disk"
 local fence_levels  = require "fence_levels"
@@ -17,14 +17,15 @@ local requirements  = require "requirements"
 local resource      = require "resource"
 local resource_list = require "resource_list"
 local settings      = require "settings"
+local tables        = require "tables"
 
 local defaults = {}
 
 local on_windows = group.nodes[1] ~= nil and remote.is_windows(group.nodes[1])
 
-local ADDRESS_TIMEOUT = 10 -- seconds for its start or stop
+local ADDRESS_TIMEOUT = 10 -- seconds to add or remove an address
 
--- The settings of every policy. Times are seconds; fall and rise are results in a row.
+-- The settings of every policy. Times are in seconds; fall and rise count consecutive probe results.
 local SETTINGS = {
     sudo             = false, -- true if the ssh user is not root and needs sudo
 
@@ -32,42 +33,35 @@ local SETTINGS = {
     timeout          = settings.number(1, 0.05),
     fall             = settings.integer(3, 1),
     rise             = settings.integer(2, 1),
-    status_deadline    = settings.number(5, 0.1), -- for one status check
-    heartbeat        = settings.number(0, 0), -- with a fence: between two pings of the active node; 0: off
-    check_timeout    = settings.number(10, 0.1), -- for a resource's `check`
-    share_every      = settings.number(10, 0), -- 0: the share is not probed
-    share_mounted    = true, -- false: the share is a directory in a mounted file system
-    disk             = on_windows and "C:\\Windows\\Temp" or "/var/tmp", -- for a write test; "": no test
+    status_deadline  = settings.number(on_windows and 10 or 5, 0.1), -- timeout of one status check
+    heartbeat        = settings.number(0, 0), -- with a fence: interval for pinging the active node; 0: off
+    check_timeout    = settings.number(10, 0.1), -- timeout of a resource's `check` command
+    share_every      = settings.number(10, 0), -- interval of the share probe; 0: no probe
+    share_mounted    = true, -- false: the share is a directory inside a mount, not the mount point
+    disk             = on_windows and "C:\\Windows\\Temp" or "/var/tmp", -- directory for the disk probe; "": no probe
     clock_every      = settings.number(60, 0.05),
-    max_skew         = settings.number(2, 0), -- a node whose clock is further off does not take over
+    max_skew         = settings.number(2, 0), -- a node with a larger clock offset does not take over
 
-    restarts         = settings.integer(1, 0), -- on the active node, before a failover
+    restarts         = settings.integer(1, 0), -- restarts on the active node before a failover
     restarts_within  = settings.number(600, 1),
-    restart_deadline = settings.number(nil, 0.1), -- the resources' timeouts if missing
-    fail_after       = settings.number(0, 0), -- fail over when the active node is unhealthy this long
+    restart_deadline = settings.number(nil, 0.1), -- timeout of a restart; default: the resources' timeouts
+    fail_after       = settings.number(0, 0), -- time for which the active node must be unhealthy before a failover
     failback         = true,
-    failback_after   = settings.number(600, 0), -- fail back when the preferred node is healthy this long
+    failback_after   = settings.number(600, 0), -- time for which the preferred node must be healthy
     settle           = settings.number(10, 0),
-    deadline         = settings.number(nil, 0.1), -- for a start or stop of a resource without a configured timeout
+    deadline         = settings.number(nil, 0.1), -- start and stop timeout of resources that configure none
     start_attempts   = settings.integer(3, 1),
-    fence            = settings.optional "string", -- only in the simulator: see fence_levels.lua
-    on_gain          = settings.optional "string", -- lines for /bin/sh: see node_hooks.lua
+    fence            = settings.optional "string", -- stands in for the <fence> elements in the simulator
+    on_gain          = settings.optional "string", -- shell commands for a node that gains or loses the group
     on_loss          = settings.optional "string",
-    alerts           = settings.choice { "ignore", "observe", "command" }, -- use of your monitoring's alarms
+    alerts           = settings.choice { "ignore", "observe", "command" }, -- how to use external monitoring alarms
 }
 
-local function merge(into, fields)
-    for key, value in pairs(fields) do
-        into[key] = value
-    end
-    return into
-end
-
---- Read the settings of every policy and those of this one, for `settings` of the policy. Any other is an error.
----@param rules? table<string, any>  as of settings.read; they may also replace the defaults above
----@return table<string, any>
+--- Reads the settings that every policy has, and those in `rules`. Raises an error for an unknown or invalid setting.
+---@param rules? table<string, any>  as for settings.read; may also override the common defaults
+---@return table<string, any> values  for the key `settings` of the policy
 function defaults.read(rules)
-    return settings.read(merge(merge({}, SETTINGS), rules or {}))
+    return settings.read(tables.merge(tables.merge({}, SETTINGS), rules or {}))
 end
 
 -- Probes ------------------------------------------------------------------------------------------------------
@@ -75,9 +69,9 @@ end
 local PROTOCOLS = { [25] = "smtp", [587] = "smtp", [110] = "pop3", [143] = "imap" }
 local GREETINGS = { [21] = "220", [22] = "SSH-" }
 
--- Requests that need no login. Any answer passes, also "try later".
+-- Probe requests that need no login. Any response passes, including "try again later".
 local HTTP = "OPTIONS * HTTP/1.0\r\n\r\n"
--- A ClientHello of TLS 1.2 (RFC 5246, 7.4.1.2); an alert is an answer too. On Windows the kernel would answer it.
+-- A TLS 1.2 ClientHello (RFC 5246, 7.4.1.2); an alert counts as a response. Windows would answer it in the kernel.
 local TLS = not on_windows and "\22\3\1\0\75\1\0\0\71\3\3" .. ("B"):rep(32) .. "\0" -- headers, random, no session
     .. "\0\8\192\43\192\47\192\44\192\48\1\0" -- ECDHE with AES-GCM, no compression
     .. "\0\22\0\10\0\6\0\4\0\23\0\24\0\13\0\8\0\6\4\3\8\4\4\1" or nil -- curves and signature algorithms
@@ -87,8 +81,8 @@ local REQUESTS = {
     [6379] = "PING\r\n",
 }
 
--- The kernel accepts connections for a hung process, so the probe asks for an answer where the protocol is known.
-local function port_probe(r)
+-- The kernel accepts connections even for a hung process, so the probe requires a response if the protocol is known.
+local function make_port_probe(r)
     if r.expect then
         return probe.tcp { port = r.port, expect = r.expect ~= "" and r.expect or nil }
     elseif PROTOCOLS[r.port] then
@@ -98,11 +92,11 @@ local function port_probe(r)
         tripwire = REQUESTS[r.port] and r.tripwire }
 end
 
--- MySQL blocks a host that reads its greeting and does not log in (max_connect_errors), so it is asked on its node.
+-- MySQL blocks hosts that connect without logging in (max_connect_errors), so this probe runs on the node itself.
 local MYSQL_PORT, MYSQL = 3306, script_file "probe/mysql.sh"
 
-local function check_probe(r, set)
-    local fields = { asks = r.thing .. ".works", timeout = set.check_timeout }
+local function make_check_command_probe(r, set)
+    local fields = { query = r.sim_name .. ".works", timeout = set.check_timeout }
     if r.check then
         fields.command = remote.as_root { "sh", "-c", r.check }
     elseif r.port == MYSQL_PORT and not (r.expect or r.probe or r.probes or on_windows) then
@@ -111,13 +105,13 @@ local function check_probe(r, set)
     return fields.command and probe.exec(fields)
 end
 
-local function apply_schedule(p, set, on)
+local function set_probe_defaults(p, set, on)
     p.every, p.timeout = p.every or set.every, p.timeout or set.timeout
     p.fall, p.rise, p.on = p.fall or set.fall, p.rise or set.rise, p.on or on
     return p
 end
 
-local function status_probe(r, set)
+local function make_status_probe(r, set)
     return probe.custom { timeout = set.status_deadline, pure = true, run = function(node)
         local state, detail = resource.status(r, node)
         if state == nil or state == "unknown" then
@@ -129,38 +123,38 @@ end
 
 local function add_resource_probes(list, set)
     for i, r in ipairs(list) do
-        local own, suffix = merge({}, r.probes or {}), "_" .. r.name:lower():gsub("%W", "_"):sub(1, 50)
+        local own, suffix = tables.merge({}, r.probes or {}), "_" .. r.name:lower():gsub("%W", "_"):sub(1, 50)
         if r.probe or r.port and not r.probes then
-            own[list.probes.service and "service" .. suffix or "service"] = r.probe or port_probe(r)
+            own[list.probes.service and "service" .. suffix or "service"] = r.probe or make_port_probe(r)
         end
         local check_name = list.probes.check and "check" .. suffix or "check"
-        own[check_name] = check_probe(r, set) or own[check_name]
+        own[check_name] = make_check_command_probe(r, set) or own[check_name]
         list.probes_of[i] = {}
         for name, p in pairs(own) do
-            list.probes[name] = apply_schedule(p, set, "active")
+            list.probes[name] = set_probe_defaults(p, set, "active")
             table.insert(list.probes_of[i], name)
             table.insert(list.own, name)
         end
     end
 end
 
--- A requirement is a probe, or a resource that runs on every node and that a move does not touch.
-local function add_requirements(list, requires, set)
+-- Adds the probes of the requirements. A requirement is a probe, or a resource that runs on every node and never moves.
+local function add_requirement_probes(list, requires, set)
     for name, item in pairs(requires) do
         if type(name) ~= "string" or item and type(item) ~= "table" then
-            error("requires must name its probes or resources: { share = probe.share {} }", 0)
-        elseif resource.is(item) then
+            error("each entry of the table 'requires' must be a named probe or resource: { share = probe.share {} }", 0)
+        elseif resource.is_resource(item) then
             local probes = item.probes
-                or { [name] = item.probe or item.port and port_probe(item) or status_probe(item, set) }
-            probes[name .. "_check"] = item.check and check_probe(item, set)
+                or { [name] = item.probe or item.port and make_port_probe(item) or make_status_probe(item, set) }
+            probes[name .. "_check"] = item.check and make_check_command_probe(item, set)
             for probe_name, p in pairs(probes) do
-                list.probes[probe_name], list.services[probe_name] = apply_schedule(p, set, "all"), item
+                list.probes[probe_name], list.services[probe_name] = set_probe_defaults(p, set, "all"), item
                 table.insert(list.own, probe_name)
                 table.insert(list.required, probe_name)
             end
             list.other_ports[item.port or 0] = true
-            for _, verb in ipairs { "start", "stop" } do -- The simulator learns of a service from declared effects.
-                action { name = verb, effect = item.thing .. "." .. verb, run = function() end }
+            for _, verb in ipairs { "start", "stop" } do -- These dummy actions declare the service to the simulator.
+                action { name = verb, effect = item.sim_name .. "." .. verb, run = function() end }
             end
         elseif item and item.kind == "clock" then
             list.probes[name], list.bars_takeover[name] = item, true
@@ -169,9 +163,9 @@ local function add_requirements(list, requires, set)
                 item.every, item.timeout = item.every or set.share_every, item.timeout or set.status_deadline
                 list.has_share = true
             else
-                apply_schedule(item, set)
+                set_probe_defaults(item, set)
             end
-            if item.port and not item.host then -- A service of the node that Baton does not manage.
+            if item.port and not item.host then -- The port belongs to a service that Baton does not manage.
                 list.other_ports[item.port] = true
                 table.insert(list.own, name)
                 action { name = "stop", effect = ("service:%s.stop"):format(name), run = function() end }
@@ -183,17 +177,17 @@ local function add_requirements(list, requires, set)
     end
 end
 
-local function default_requirements(requires, set)
+local function collect_requirements(requires, set)
     local all = { clock = probe.clock { max_skew = set.max_skew, every = set.clock_every,
         timeout = set.status_deadline } }
     if group.share and set.share_every > 0 then
         all.share = probe.share { mounted = set.share_mounted }
     end
-    return merge(merge(all, requirements.from_xml(set, port_probe)), requires)
+    return tables.merge(tables.merge(all, requirements.from_xml(set, make_port_probe)), requires)
 end
 
--- The probe of a port that clients use: that of a requirement or of a resource.
-local function find_client_probe(list)
+-- Returns a probe of a client-facing port of a requirement or resource, preferably an SMTP probe.
+local function find_client_port_probe(list)
     local found
     for _, name in ipairs(list.own) do
         local p = list.probes[name]
@@ -204,25 +198,26 @@ local function find_client_probe(list)
     return found
 end
 
--- The service may be healthy while another machine has its address.
+-- Adds probes of the floating addresses: the service may be healthy while another machine answers for its address.
 local function add_address_probes(list, set)
-    local probes, model, every = list.probes, find_client_probe(list), set.share_every > 0 and set.share_every or 10
+    local probes, model, every =
+        list.probes, find_client_port_probe(list), set.share_every > 0 and set.share_every or 10
     local direct = model and model.via ~= "floating"
-    probes.announced = floating_ip.announced { every = (direct or not model) and every or 5 }
+    probes.announced = floating_ip.announce_probe { every = (direct or not model) and every or 5 }
     if direct then
-        local fields = merge(merge({}, model), { via = "floating", on = "active", every = every })
+        local fields = tables.merge(tables.merge({}, model), { via = "floating", on = "active", every = every })
         fields.tripwire, fields.fall, fields.rise = nil, nil, nil
         probes.clients = probe[model.kind](fields)
     end
-    floating_ip.add_further(probes, { every = every, timeout = set.timeout, port = model and model.port })
+    floating_ip.add_address_probes(probes, { every = every, timeout = set.timeout, port = model and model.port })
 end
 
 local function add_node_probes(list, set)
     local probes, every = list.probes, set.share_every > 0 and set.share_every or 10
     if on_windows then
-        probes.winrm = require("windows").login_probe(apply_schedule({ port = set.winrm_port }, set))
-    elseif not group.peers then -- Each peer checks its own node, and nobody logs in.
-        probes.ssh = probe.ssh(apply_schedule({}, set))
+        probes.winrm = require("windows").login_probe(set_probe_defaults({ port = set.winrm_port }, set))
+    elseif not group.peers then -- In peer mode each batond checks its own node, without ssh.
+        probes.ssh = probe.ssh(set_probe_defaults({}, set))
     end
     probes.uplink = isolation.probe { every = set.every, timeout = set.timeout }
     if set.disk ~= "" then
@@ -233,8 +228,9 @@ local function add_node_probes(list, set)
         probes.gateway = isolation.gateway_probe(on_windows and { every = 10, timeout = 5 }
             or { every = every, timeout = 3 })
     end
-    -- Without a fence a person decides anyway. Without a gateway or ping host, a cut line looks like a dead server.
-    -- Self-fencing can be called off and takes long, so it always begins early.
+    -- The heartbeat (pinging the active node) needs a fence, or an operator decides anyway. It also needs a gateway or
+    -- ping host, or a lost link looks like a dead server. Self-fencing is slow and can be cancelled, so it always gets
+    -- one.
     local heartbeat = (group.gateway or #group.ping_hosts > 0) and set.heartbeat or 0
     heartbeat = heartbeat == 0 and list.self_fence and math.max(list.self_fence.seconds / 20, 0.5) or heartbeat
     if list.has_fence and heartbeat > 0 then
@@ -247,7 +243,7 @@ end
 
 -- Health ------------------------------------------------------------------------------------------------------
 
-local function concat(...)
+local function concat_lists(...)
     local all = {}
     for _, names in ipairs { ... } do
         table.move(names, 1, #names, #all + 1, all)
@@ -255,14 +251,14 @@ local function concat(...)
     return all
 end
 
-local function is_client_path(name)
+local function is_floating_address_probe(name)
     return name == "clients" or name == "announced" or name:find "^address%d+$" ~= nil
 end
 
--- The probes that count against a node only when they have failed, and not on all nodes alike.
-local function find_tolerated(list, warn_only)
+-- Returns the tolerated probes: those that count against a node only if they have failed, and not on all nodes.
+local function find_noncritical_probes(list, warn_only)
     local other, tolerated = { uplink = true, [list.login or ""] = true }, {}
-    for _, name in ipairs(concat(list.own, list.required, warn_only)) do
+    for _, name in ipairs(concat_lists(list.own, list.required, warn_only)) do
         other[name] = true
     end
     for name in pairs(list.probes) do
@@ -271,31 +267,32 @@ local function find_tolerated(list, warn_only)
     return tolerated
 end
 
--- Does the result of this tolerated probe count against the active node?
-local function counts_for_active(list, node, name, added)
-    if list.bars_takeover[name] or is_client_path(name) and list:lacks_address(node) then
+-- Returns true if a failure of this noncritical probe may make the active node unhealthy.
+local function can_probe_make_active_unhealthy(list, node, name, added)
+    if list.bars_takeover[name] or is_floating_address_probe(name) and list:lacks_address(node) then
         return false
     end
-    return not (added[name] or name == "clients" or name == "alive") or list:has_passed(name)
+    return not (added[name] or name == "clients" or name == "alive") or list:has_probe_passed(name)
 end
 
-local function default_health(list, added, warn_only)
-    local tolerated, login = find_tolerated(list, warn_only), { list.login }
+local function make_default_health(list, added, warn_only)
+    local tolerated, login = find_noncritical_probes(list, warn_only), { list.login }
     local shared = list.shared_requirements
     return function(node)
         local required = {}
         requirements.find_outage(list)
         for _, name in ipairs(list.required) do
-            required[#required + 1] = not requirements.is_doubtful(list, name) and name or nil
+            required[#required + 1] = not requirements.is_probe_misconfigured(list, name) and name or nil
         end
         if not node.owns_group then
-            local unready = list:find_unready(node)
+            local unready = list:find_unstartable_resource(node)
             if unready then
                 return false, unready
             end
-            return health.needs(merge(concat(login, required), { shared = shared, tolerated = tolerated }))(node)
+            return health.needs(tables.merge(concat_lists(login, required),
+                { shared = shared, tolerated = tolerated }))(node)
         end
-        local spec, starting = merge(concat(required), { shared = shared, tolerated = {} }), nil
+        local spec, starting = tables.merge(concat_lists(required), { shared = shared, tolerated = {} }), nil
         local is_watched = false
         for _, name in ipairs(required) do
             is_watched = is_watched or list.services[name] ~= nil and list.probes[name].port ~= nil
@@ -304,18 +301,19 @@ local function default_health(list, added, warn_only)
             starting = starting or list:is_starting(node, i) and r.name .. " is starting" or nil
             for _, name in ipairs(list:is_starting(node, i) and {} or list.probes_of[i]) do
                 local remote_probe = list.probes[name].kind ~= "exec" and list.probes[name].kind ~= "custom"
-                local into = remote_probe and spec or spec.tolerated -- It is unknown while the login is down.
-                is_watched = is_watched or remote_probe and (list:has_passed(name) or not node[name].failed)
-                into[#into + 1] = (list:has_passed(name) or not node[name].failed) and name or nil
+                local into = remote_probe and spec or spec.tolerated -- Script probes need ssh, so may lack a result.
+                is_watched = is_watched or remote_probe and (list:has_probe_passed(name) or not node[name].failed)
+                into[#into + 1] = (list:has_probe_passed(name) or not node[name].failed) and name or nil
             end
         end
         for _, name in ipairs(tolerated) do
-            spec.tolerated[#spec.tolerated + 1] = counts_for_active(list, node, name, added) and name or nil
+            spec.tolerated[#spec.tolerated + 1] = can_probe_make_active_unhealthy(list, node, name, added) and name
+                or nil
         end
-        -- If only the login can see the service, a node that can't be reached is never assumed to be healthy.
+        -- If no network probe covers the service, require the login probe: an unreachable node is not healthy.
         spec[#spec + 1] = not is_watched and list.login or nil
         local healthy, why = health.needs(spec)(node)
-        local _, broken = list:find_broken(node)
+        local _, broken = list:find_broken_resource(node)
         if broken and (node.state == "Active" or node.state == "Degraded") then
             return false, healthy == false and why .. "; " .. broken or broken
         elseif healthy and starting then
@@ -327,7 +325,7 @@ end
 
 -- Transitions -------------------------------------------------------------------------------------------------
 
-local function default_transitions(set)
+local function make_transitions(set)
     local transitions = { { from = "Standby", to = "FailingOver", when = guards.active_unhealthy_for(set.fail_after) } }
     if set.failback or set.alerts == "command" then
         transitions[2] = { from = "Standby", to = "FailingBack",
@@ -336,33 +334,34 @@ local function default_transitions(set)
     return transitions
 end
 
--- Without a fence, a stop whose answer is lost leaves nobody serving. So if the login has just failed too, the next
--- status check decides whether the active node can be reached.
-local function stop_can_be_confirmed(list, set)
+-- Returns a guard that delays a failover until the next status check if the active node's login has just failed.
+-- Without a fence, a stop whose response is lost would leave no node serving.
+local function make_guard_delaying_on_login_error(list, set)
     return function(_, view)
         local active = view.active_node
         if active and active.running and active[list.login].last == "failed" then
             local left = set.every + set.status_deadline - active.health_for
             if left > 0 then
-                return false, ("waiting for a status of %s, whose login fails"):format(active.name), left
+                return false, ("the login to %s fails: waiting for its status check"):format(active.name), left
             end
         end
         return true
     end
 end
 
--- Whatever the policy's guards say, nothing moves while the controller is cut off or no node would do better.
-local function restrict_transitions(list, set, transitions)
-    local shared, way = concat(list.shared_requirements), {}
+-- Adds guards to the policy's transitions: no move while the controller is isolated, or if a move would not help.
+local function add_transition_guards(list, set, transitions)
+    local shared, client_path = concat_lists(list.shared_requirements), {}
     for name in pairs(list.probes) do
         shared[#shared + 1] = (name == "gateway" or name == "disk") and name or nil
-        way[#way + 1] = is_client_path(name) and name or nil
+        client_path[#client_path + 1] = is_floating_address_probe(name) and name or nil
     end
-    local better_place = guards.better_place { shared = shared, own = list.own, way = way, taken = list.taken }
-    local function move_helps(node, view)
+    local would_help = guards.move_would_help { shared = shared, own = list.own, client_path = client_path,
+        conflict = list.address_conflict }
+    local function is_move_useful(node, view)
         local active_node = view.active_node
-        local _, broken = list:find_broken(active_node or node)
-        local helps, why = better_place(node, view)
+        local _, broken = list:find_broken_resource(active_node or node)
+        local helps, why = would_help(node, view)
         for _, name in ipairs(active_node and broken and not helps and shared or {}) do
             broken = not active_node[name].failed and broken or nil
         end
@@ -370,10 +369,10 @@ local function restrict_transitions(list, set, transitions)
     end
     local not_isolated = not list.probes.uplink and function() return true end or isolation.not_isolated("uplink",
         list.probes.alive and { probe = "alive", fails_in = (set.fall - 1) * (list.probes.alive.every or 0) } or nil)
-    local conditions = { FailingOver = { move_helps, requirements.allow_move(list), not_isolated },
-        FailingBack = { requirements.allow_move(list), not_isolated } }
+    local conditions = { FailingOver = { is_move_useful, requirements.make_outage_move_guard(list), not_isolated },
+        FailingBack = { requirements.make_outage_move_guard(list), not_isolated } }
     if list.login and not list.has_fence then
-        table.insert(conditions.FailingOver, stop_can_be_confirmed(list, set))
+        table.insert(conditions.FailingOver, make_guard_delaying_on_login_error(list, set))
     end
     for _, transition in ipairs(transitions) do
         if type(transition) == "table" and conditions[transition.to] and type(transition.when) == "function" then
@@ -385,13 +384,14 @@ end
 
 -- Remediation -------------------------------------------------------------------------------------------------
 
--- What belongs to addresses and requirements is there whatever `remediation` of the policy says.
-local function complete_remediation(list, set, own)
-    local has_address, has_other, items = false, false, {}
-    for _, r in ipairs(list) do
-        has_address, has_other = has_address or r.address, has_other or not r.address
-    end
-    items[1] = has_address and remediation.put_address_back { within = set.restarts_within } or nil
+local function has_address_resource(list)
+    return tables.find(list, function(r) return r.address end) ~= nil
+end
+
+-- Returns the policy's remediation plus that for addresses and requirements, which a policy can't remove.
+local function add_default_remediation(list, set, own)
+    local items = {}
+    items[1] = has_address_resource(list) and remediation.restore_address { within = set.restarts_within } or nil
     for _, name in ipairs(list.shared_requirements) do
         local p = list.probes[name]
         if p.kind == "share" and p.mounted ~= false and not on_windows then
@@ -401,21 +401,21 @@ local function complete_remediation(list, set, own)
     local has_services = next(list.services) ~= nil
     if not own and set.restarts > 0 then
         local restarts = { attempts = set.restarts, within = set.restarts_within }
-        own = concat({ has_services and remediation.restart_required(restarts) or nil },
-            { has_other and remediation.restart(restarts) or nil })
+        own = concat_lists({ has_services and remediation.restart_required(restarts) or nil },
+            { list:has_data_writer() and remediation.restart(restarts) or nil })
     end
-    return concat(items, own or {}, has_services
+    return concat_lists(items, own or {}, has_services
         and { remediation.restart_required { standby = true, attempts = 1, within = 60 }, remediation.start_required() }
         or {}, { remediation.start_added() })
 end
 
--- The whole ---------------------------------------------------------------------------------------------------
+-- Completing a policy -----------------------------------------------------------------------------------------
 
-local function complete_probes(list, spec, set, wanted)
+local function add_default_probes(list, spec, set, wanted)
     add_resource_probes(list, set)
-    add_requirements(list, wanted and default_requirements(spec.requires or {}, set) or spec.requires or {}, set)
+    add_requirement_probes(list, wanted and collect_requirements(spec.requires or {}, set) or spec.requires or {}, set)
     for _, r in ipairs(list) do
-        add_requirements(list, r.requires and r.requires(list) or {}, set)
+        add_requirement_probes(list, r.requires and r.requires(list) or {}, set)
     end
     if wanted then
         add_node_probes(list, set)
@@ -432,21 +432,21 @@ local function complete_probes(list, spec, set, wanted)
     for _, name in ipairs(list.own) do
         at_address[#at_address + 1] = list.probes[name].via == "floating" and name or nil
     end
-    list.taken = list.conflict and #at_address > 0 and { probe = list.conflict, explains = at_address } or nil
+    list.address_conflict = list.conflict and at_address[1] and { probe = list.conflict, explains = at_address } or nil
 end
 
--- The policy's own levels come first.
+-- Appends the levels of the <fence> elements to the policy's own fence levels.
 local function add_fences(list, spec)
-    local fences = fence_levels.read(list)
+    local fences = fence_levels.build_from_config(list)
     if #fences > 0 then
         spec.fence = table.move(fences, 1, #fences, #(spec.fence or {}) + 1, spec.fence or {})
         spec.checks = table.move(fences.checks, 1, #fences.checks, #(spec.checks or {}) + 1, spec.checks or {})
-        merge(list.probes, fences.probes)
+        tables.merge(list.probes, fences.probes)
         list.fence_probes = fences.probes
     end
     for _, level in ipairs(spec.fence or {}) do
         if type(level) == "table" and level.clients_only then
-            fence_levels.require_stopped(level, list)
+            fence_levels.add_stopped_precondition(level, list)
         else
             list.has_fence = true
         end
@@ -458,21 +458,16 @@ local function add_fences(list, spec)
     return fences
 end
 
--- Otherwise the address would stay where it is, and the group could never move.
-local function check_addresses(list)
-    for _, r in ipairs(list) do
-        if r.address then
-            return
-        end
-    end
-    if group.floating and group.interface then
+-- Raises an error if no resource moves the configured floating address: the group could never fail over.
+local function check_address_is_managed(list)
+    if group.floating and group.interface and not has_address_resource(list) then
         error(("the configuration has the address %s, but the policy does not move it: add address.floating() to"
             .. " its resources"):format(group.floating), 0)
     end
 end
 
--- Otherwise the service would stay on the old node, and nobody would notice a second instance of it.
-local function check_services(list)
+-- Raises an error if the policy omits a configured service, which would keep running on the old node unnoticed.
+local function check_services_are_managed(list)
     local is_service = { unit = true, commands = true, service = true, ocf = true, drbd = true }
     for _, element in ipairs(group.resources) do
         local name = is_service[element.tag] and element.attributes.name
@@ -483,8 +478,8 @@ local function check_services(list)
     end
 end
 
--- A share is mounted on every node, and a mount resource on only one.
-local function check_shares(list)
+-- Raises an error if a resource mounts the share: a share must be mounted on every node, a resource on only one.
+local function check_share_not_a_resource(list)
     for _, r in ipairs(list) do
         local mount = r.directory and r.directory .. "/"
         for _, p in pairs(mount and list.probes or {}) do
@@ -497,15 +492,15 @@ local function check_shares(list)
     end
 end
 
---- Fill in all that the policy leaves out. `spec` is changed into what the host reads.
----@param spec PolicySpec
----@param host table
+--- Fills in the defaults for everything that the policy omits. Raises an error if the policy is invalid.
+---@param spec PolicySpec  the policy's table; modified in place into the form that Baton's C code reads
+---@param host table  the C functions that Baton provides to the policy's Lua code
 ---@return ResourceList
 function defaults.complete(spec, host)
     local wanted = spec.defaults ~= false
     local set = spec.settings or settings.read(SETTINGS, not wanted and {} or settings.select(SETTINGS))
     local list = resource_list.new(spec.resources, host)
-    merge(list, { own = {}, required = {}, shared_requirements = {}, services = {}, bars_takeover = {},
+    tables.merge(list, { own = {}, required = {}, shared_requirements = {}, services = {}, bars_takeover = {},
         fall = set.fall, restart_deadline = set.restart_deadline, settings = set })
     for _, key in ipairs { "probes", "requires", "remediation", "transitions", "warn_only", "fence" } do
         if spec[key] ~= nil and type(spec[key]) ~= "table" then
@@ -517,17 +512,17 @@ function defaults.complete(spec, host)
         r.start_timeout, r.stop_timeout = r.start_timeout or seconds, r.stop_timeout or seconds
     end
     local fences = add_fences(list, spec)
-    list.warn_only = concat(spec.warn_only or {}, fences.warn_only)
-    complete_probes(list, spec, set, wanted)
-    list.todays_stop_list = list:format_stop_list(list, { list:has_writer() and group.share or nil })
+    list.warn_only = concat_lists(spec.warn_only or {}, fences.warn_only)
+    add_default_probes(list, spec, set, wanted)
+    list.current_stop_list = list:format_stop_list(list, { list:has_data_writer() and group.share or nil })
     local items = spec.remediation or {}
     if wanted then
-        check_addresses(list)
-        check_services(list)
-        check_shares(list)
-        items = complete_remediation(list, set, spec.remediation)
-        spec.health = spec.health or default_health(list, merge({}, spec.probes or {}), list.warn_only)
-        spec.transitions = restrict_transitions(list, set, spec.transitions or default_transitions(set))
+        check_address_is_managed(list)
+        check_services_are_managed(list)
+        check_share_not_a_resource(list)
+        items = add_default_remediation(list, set, spec.remediation)
+        spec.health = spec.health or make_default_health(list, tables.merge({}, spec.probes or {}), list.warn_only)
+        spec.transitions = add_transition_guards(list, set, spec.transitions or make_transitions(set))
         spec.alerts = spec.alerts or set.alerts == "command" and { down = "failover", clear = "failback" } or nil
     end
     table.move(fences.remediation, 1, #fences.remediation, #items + 1, items)
@@ -535,26 +530,27 @@ function defaults.complete(spec, host)
         items[i] = type(item) == "function" and item(list) or item
         item = items[i]
         if wanted and type(item) == "table" and type(item.when) == "function" and not item.requirement then
-            item.when = requirements.suspend_repair(list, item.when)
+            item.when = requirements.block_repair_in_outage(list, item.when)
         end
     end
-    spec.probes = spec.probes or {} -- The host reports an error with the line of this table.
+    spec.probes = spec.probes or {} -- Reuse this table: error messages cite its source line.
     for name in pairs(spec.probes) do
         spec.probes[name] = nil
     end
-    merge(spec.probes, list.probes)
+    tables.merge(spec.probes, list.probes)
     spec.resources, spec.remediation = { table.unpack(list) }, items
-    spec.resources.stop_list, spec.resources.required = list.todays_stop_list, list.services
+    spec.resources.stop_list, spec.resources.required = list.current_stop_list, list.services
     spec.settle = spec.settle or set.settle
     spec.status_every = spec.status_every or set.every
     spec.status_deadline = spec.status_deadline or set.status_deadline
     spec.start_attempts = set.start_attempts
-    resource.status_timeout = spec.status_deadline * 0.98 -- The request ends first, so its own error is reported.
-    -- A peer whose disk is full can't record a move, and steps down only if it does not serve.
-    spec.own = concat(list.own, { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })
-    spec.needed, spec.stateless = list.shared_requirements, not (list:has_writer() or list.has_share)
-    local hook_check = node_hooks.check(set)
-    spec.checks = hook_check and concat(spec.checks or {}, { hook_check }) or spec.checks
+    resource.status_timeout = spec.status_deadline * 0.98 -- Expire just before the engine's deadline.
+    -- In peer mode a node with a full disk can't journal a move, so a failed disk probe must make it step down.
+    spec.own = concat_lists(list.own,
+        { group.peers and list.probes.disk and not next(list.services) and "disk" or nil })
+    spec.needed, spec.stateless = list.shared_requirements, not (list:has_data_writer() or list.has_share)
+    local hook_check = node_hooks.make_hook_failure_check(set)
+    spec.checks = hook_check and concat_lists(spec.checks or {}, { hook_check }) or spec.checks
     spec.requires, spec.settings, spec.defaults, spec.warn_only = nil, nil, nil, nil
     return list
 end

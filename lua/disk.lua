@@ -1,6 +1,6 @@
---- A server's own disk: can it be written, in time?
---
--- A service whose disk is full or read-only goes on greeting its clients, and keeps nothing that they bring.
+--- A probe that checks whether a server's local disk is writable.
+---
+--- A service with a full or read-only disk still accepts connections, but can't store its clients' data.
 
 local remote = require "remote"
 
@@ -8,17 +8,17 @@ local disk = {}
 
 local WRITE = script_file "disk/write.sh"
 
--- Seconds. The script gives up 3 s earlier, before it is ended from outside: that would tell nothing.
+-- Timeout of the disk probe in seconds. Its script gives up 3 s earlier, because a killed script gives no result.
 local TIMEOUT = 12
 
---- A probe of each Linux server: a small file is written, synced and removed. For `tolerated` of
---- fitness.needs, and in `shared` of guards.better_place: a disk that is full on all servers moves nothing.
----@param spec { path: string, every: number }  a folder that the login may write; seconds between two probes
+--- Returns a probe that writes, syncs and removes a small file on each Linux server. List it in `tolerated` of
+--- health.needs and in `shared` of guards.move_would_help, so that a full disk on all servers causes no move.
+---@param spec { path: string, every: number }  a directory that the login user can write; the interval in seconds
 ---@return Probe
 function disk.probe(spec)
-    local command, env = remote.bounded(TIMEOUT - 3, WRITE, spec.path)
+    local command, env = remote.shell_with_timeout(TIMEOUT - 3, WRITE, spec.path)
     return probe.exec {
-        command = command, env = env, asks = "disk.ok",
+        command = command, env = env, query = "disk.ok",
         every = spec.every, timeout = TIMEOUT, fall = 2, rise = 1,
     }
 end

@@ -1,20 +1,20 @@
---- A time in words, for the reasons that guards and checks give.
+--- Formats durations for the messages of guards and checks.
 
 local duration = {}
 
---- "4 s", "2.5 s". Ages and settings may have fractions, and "%d" refuses these.
----@param s number
+--- Formats a duration as "4 s" or "2.5 s". Unlike "%d", this accepts fractions.
+---@param s number  seconds
 ---@return string
-function duration.words(s)
+function duration.format(s)
     if s >= 10 or s == math.floor(s) then
         return ("%d s"):format(math.floor(s + 0.5))
     end
     return ("%.1f s"):format(s)
 end
 
---- A guard was given this time. The host puts its own function here, so that `baton policy check`
---- can warn of milliseconds.
+--- Records a duration that was passed to a guard. The policy host replaces this function, so that `baton policy check`
+--- can warn about values that look like milliseconds.
 ---@type fun(key: string, s: number)
-duration.note = function() end
+duration.record_argument = function() end
 
 return duration

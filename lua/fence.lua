@@ -1,20 +1,20 @@
---- Fences: what is done to a node that may still serve and can't be confirmed stopped.
---
--- A policy lists levels, mildest first; each is one action with its own deadline, tried only
--- while the node is not confirmed stopped. A level counts if it reports success, and all here
--- report it only when they have seen it; or if a look at the node, made after it, sees it out.
---
---   fence = {
---       fence.http { url = function(node) return "https://cloud/" .. node.name .. "/stop" end, secret = "cloud" },
---       hook "fence",                                                -- an administrator's own
---   },
+--- Fence levels for policies: actions against a node that may still serve and can't be confirmed stopped.
+---
+--- A policy lists its levels, mildest first. Each is an action with its own deadline, and is tried only while the node
+--- is not confirmed stopped. A level succeeds if it reports success, which the levels in this module do only on
+--- evidence, or if a later status check shows the node stopped.
+---
+---   fence = {
+---       fence.http { url = function(node) return "https://cloud/" .. node.name .. "/stop" end, secret = "cloud" },
+---       hook "fence", -- the administrator's own programs
+---   },
 
 local nlb = require "nlb"
 
 local fence = {}
 
--- A setting that is the same for all nodes, one for each by name, or a function of the node.
-local function of(setting, node, what)
+-- Returns the node's value of a setting, which is a constant, a table by node name, or a function of the node.
+local function resolve_per_node_setting(setting, node, what)
     local value = setting
     if type(setting) == "table" then
         value = setting[node.name]
@@ -27,88 +27,91 @@ local function of(setting, node, what)
     return tostring(value)
 end
 
--- What the simulated world makes of it, for one node.
-local function power(node, verb)
+-- Returns the simulator's name for a power operation on the node.
+local function format_simulator_power_effect(node, verb)
     return node.name .. ".power." .. verb
 end
 
--- ---- By a service of others ---------------------------------------------------------------
+-- ---- HTTP fence ---------------------------------------------------------------------------
 
 ---@class HttpFenceCall
 ---@field url string|table<string, string>|fun(node: Node): string
----@field method? string   ("POST"; "GET" to ask)
+---@field method? string   default: "POST", or "GET" in `off`
 ---@field body? string|table<string, string>|fun(node: Node): string
 ---@field headers? table<string, string>
----@field secret? string   name of a secret, sent as bearer token
----@field expect? integer  status; any below 400 if missing
----@field match? string    what the answer must contain
----@field verify? boolean  check the certificate (true)
+---@field secret? string   name of a secret, sent as a bearer token
+---@field expect? integer  expected HTTP status (default: any below 400)
+---@field match? string    text that the response body must contain
+---@field verify? boolean  verify the server's certificate (default: true)
 ---@field ca_file? string
 
 ---@class HttpFence : HttpFenceCall
----@field off HttpFenceCall?   asks whether the node is off: an answer that matches is a yes
----@field deadline? number     seconds (30)
+---@field off HttpFenceCall?   a request whose response matches if the node is powered off
+---@field deadline? number     timeout in seconds (default: 30)
 
---- Have a cloud or a switch with an HTTP interface stop the node. With `off` it counts only when
---- that request confirms it; without, an answer as expected is taken as success.
+--- Returns a fence level that stops the node by an HTTP request to `url`, for a cloud or a power switch. With `off`,
+--- the level succeeds only when that request confirms the stop; otherwise the expected response is enough.
 ---@param spec HttpFence
 ---@return Action
 function fence.http(spec)
     local deadline = spec.deadline or 30
 
-    local function call(node, what, verb, fields)
+    local function send_http_request(node, what, verb, fields)
         return http {
-            url = of(what.url, node, "URL"), method = what.method or verb,
-            body = what.body and of(what.body, node, "body"), headers = what.headers, secret = what.secret,
+            url = resolve_per_node_setting(what.url, node, "URL"), method = what.method or verb,
+            body = what.body and resolve_per_node_setting(what.body, node, "body"), headers = what.headers,
+            secret = what.secret,
             expect = what.expect, match = what.match, verify = what.verify, ca_file = what.ca_file,
-            timeout = math.min(deadline, 10), effect = fields.effect, asks = fields.asks,
+            timeout = math.min(deadline, 10), effect = fields.effect, query = fields.query,
         }
     end
 
     return action {
-        name = "fence: stop it by HTTP",
+        name = "fence: stop the node by HTTP",
         effect = "power.off",
         deadline = deadline,
         status = spec.off and function(node)
-            local result = call(node, spec.off, "GET", { asks = power(node, "off") })
+            local result = send_http_request(node, spec.off, "GET",
+                { query = format_simulator_power_effect(node, "off") })
             if result.unknown then
-                return nil, "can't ask: " .. result.detail
+                return nil, "can't get the power status: " .. result.detail
             end
-            return result.ok, result.ok and "it says the node is off" or result.detail
+            return result.ok, result.ok and "the API reports the node as off" or result.detail
         end or nil,
         run = function(node)
-            local result = call(node, spec, "POST", { effect = power(node, "off") })
+            local result = send_http_request(node, spec, "POST",
+                { effect = format_simulator_power_effect(node, "off") })
             return result.ok, result.detail
         end,
     }
 end
 
--- ---- By its cluster ------------------------------------------------------------------------
+-- ---- NLB fence -----------------------------------------------------------------------------
 
 ---@class NlbFence
----@field interface? string  as of nlb.node
----@field deadline? number   seconds (20)
+---@field interface? string  the cluster's network interface, as for nlb.node
+---@field deadline? number   timeout in seconds (default: 20)
 
---- From each other node in turn, stop the node's part of the Windows NLB cluster. It takes the clients
---- away, and the service there keeps running: as a level of its own it counts only if that is seen stopped.
+--- Returns a fence level that stops the node's membership in the Windows NLB cluster, from each other node in turn.
+--- This only takes the clients away, so as a level of its own it succeeds only if the service is seen stopped.
 ---@param spec NlbFence
 ---@return Action
 function fence.nlb(spec)
     local deadline = spec.deadline or 20
 
-    -- The first answer of another node that `ask` takes for one, or nil and what all said.
-    local function first(node, ask)
-        local complaints = {}
+    -- Calls `request` from each other node, and returns the first non-nil result, or nil and all errors.
+    local function send_via_any_other_node(node, request)
+        local errors = {}
         for _, other in ipairs(group.nodes) do
             if other ~= node then
-                local answer, why = ask(other, node, spec.interface, deadline / 4)
+                local answer, why = request(other, node, spec.interface, deadline / 4)
                 if answer ~= nil then
                     return answer, why, other
                 end
-                complaints[#complaints + 1] = other.name .. ": " .. why
+                errors[#errors + 1] = other.name .. ": " .. why
             end
         end
-        return nil, #complaints > 0 and table.concat(complaints, "; ") or "there is no other node to do it"
+        return nil, #errors > 0 and table.concat(errors, "; ") or "no other node can send the fencing request"
     end
 
     return action {
@@ -117,15 +120,15 @@ function fence.nlb(spec)
         clients_only = true,
         deadline = deadline,
         status = function(node)
-            local started, why, other = first(node, nlb.look_from)
+            local started, why, other = send_via_any_other_node(node, nlb.check_remotely)
             if started == nil then
                 return nil, why
             end
-            return not started, ("%s, as %s says"):format(why, other.name)
+            return not started, ("%s, according to %s"):format(why, other.name)
         end,
         run = function(node)
-            local done, why = first(node, function(...)
-                local stopped, complaint = nlb.stop_from(...)
+            local done, why = send_via_any_other_node(node, function(...)
+                local stopped, complaint = nlb.stop_remotely(...)
                 return stopped or nil, complaint
             end)
             return done == true, why

@@ -1,18 +1,16 @@
---- Guards: when a transition should happen.
---
--- A guard is a function(node, group) that returns true or false, the reason in words, and
--- the seconds after which the answer may change although nothing is observed (nil: only an
--- observation can change it). The reason is what `baton why` shows, so each guard says what
--- it found, not only that it does not hold.
---
--- Guards keep no state of their own: they read what the group remembers (health_for,
--- state_for, moves), so that a reload of the policy forgets nothing.
+--- Guards: the conditions under which a transition happens.
+---
+--- A guard is a function(node, group). It returns true or false, a reason, and the seconds after which its result may
+--- change without a new observation (nil: never). `baton why` shows the reason, so it should state what was found.
+---
+--- Guards are stateless: they read the group's state (health_for, state_for, moves), so a policy reload loses nothing.
 
 local damping   = require "damping"
 local duration  = require "duration"
 local health    = require "health"
 local isolation = require "isolation"
-local seconds   = duration.words
+local tables    = require "tables"
+local seconds   = duration.format
 
 local guards = {
     not_flapping = damping.not_flapping,
@@ -21,16 +19,33 @@ local guards = {
     not_isolated = isolation.not_isolated,
 }
 
-local function number(value, name, least)
+local function check_seconds(value, name, least)
     if type(value) ~= "number" or value < least then
         error(("%s: expected at least %s seconds, not %s"):format(name, least,
             type(value) == "string" and ("the text %q"):format(value) or tostring(value)), 3)
     end
-    duration.note(name, value)
+    duration.record_argument(name, value)
     return value
 end
 
-local function because(node)
+-- Returns the arguments as a list. Raises an error for one that is no guard, or is a function that creates guards.
+local function validate_guard_arguments(...)
+    local list = { ... }
+    for i = 1, select("#", ...) do
+        if type(list[i]) ~= "function" then
+            error(("argument %d is a %s, not a guard; check its spelling, and write all(a, b) without braces")
+                :format(i, type(list[i])), 0)
+        end
+        for name, create in pairs(guards) do
+            if list[i] == create then
+                error(("%s is a function that creates a guard; call it with its arguments"):format(name), 0)
+            end
+        end
+    end
+    return list
+end
+
+local function format_health_reason_suffix(node)
     local why = node.health_why
     if why and why ~= "" then
         return ": " .. why
@@ -38,14 +53,13 @@ local function because(node)
     return ""
 end
 
---- True when nobody owns the group, or when its active node has been unhealthy for `s` seconds.
---- 0: as soon as the verdict is there. An active node whose verdict depends on something unknown is
---- not given up. An alarm from outside that wants a failover (`alerts` of the policy) skips the
---- waiting time: then the guard is true at once.
----@param s number  seconds
+--- Returns a guard that is true if the group has no active node, or the active node has been unhealthy for `s` seconds.
+--- It is false while that node's health is unknown. An external alarm that requests a failover (see the policy key
+--- `alerts`) makes it true at once.
+---@param s number  seconds; 0: no delay
 ---@return Guard
 function guards.active_unhealthy_for(s)
-    number(s, "active_unhealthy_for", 0)
+    check_seconds(s, "active_unhealthy_for", 0)
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
@@ -54,33 +68,35 @@ function guards.active_unhealthy_for(s)
         if active_node == node then
             return false, node.name .. " owns the group itself"
         end
-        if node.wanted == "failover" then
-            return true, node.wanted_why
+        if node.requested_move == "failover" then
+            return true, node.request_reason
         end
         if active_node.healthy == nil then
-            return false, ("can't say whether %s is healthy%s"):format(active_node.name, because(active_node))
+            return false, ("can't say whether %s is healthy%s"):format(active_node.name,
+                format_health_reason_suffix(active_node))
         end
         if active_node.healthy then
             return false, active_node.name .. " owns the group and is healthy"
         end
         local unhealthy = active_node.health_for
         if unhealthy >= s then
-            return true, ("%s unhealthy for %s%s"):format(active_node.name, seconds(unhealthy), because(active_node))
+            return true, ("%s unhealthy for %s%s"):format(active_node.name, seconds(unhealthy),
+                format_health_reason_suffix(active_node))
         end
         return false,
             ("%s unhealthy for %s of %s%s"):format(active_node.name, seconds(unhealthy), seconds(s),
-                because(active_node)),
+                format_health_reason_suffix(active_node)),
             s - unhealthy
     end
 end
 
---- True when `node` is preferred over the active node (a lower priority number) and has been fit
---- and standing by for `s` seconds. An all-clear from outside that wants a failback (`alerts` of
---- the policy) skips the waiting time, but the node must still be healthy.
+--- Returns a guard that is true if the node has a lower priority number than the active node, and has been a healthy
+--- standby for `s` seconds. An external all-clear that requests a failback (see the policy key `alerts`) skips the
+--- delay, but the node must still be healthy.
 ---@param s number  seconds
 ---@return Guard
 function guards.preferred_healthy_for(s)
-    number(s, "preferred_healthy_for", 0)
+    check_seconds(s, "preferred_healthy_for", 0)
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
@@ -90,16 +106,16 @@ function guards.preferred_healthy_for(s)
             return false, node.name .. " is not preferred over " .. active_node.name
         end
         if node.healthy == nil then
-            return false, ("can't say whether %s is healthy%s"):format(node.name, because(node))
+            return false, ("can't say whether %s is healthy%s"):format(node.name, format_health_reason_suffix(node))
         end
         if not node.healthy then
-            return false, ("%s is not healthy%s"):format(node.name, because(node))
+            return false, ("%s is not healthy%s"):format(node.name, format_health_reason_suffix(node))
         end
-        if node.wanted == "failback" then
-            return true, node.wanted_why
+        if node.requested_move == "failback" then
+            return true, node.request_reason
         end
-        -- Standing by counts too: a node that has just given the baton up by an operator's
-        -- command was healthy all the time, and must not take it back at once.
+        -- The time as a standby counts too: after an operator's failover the old node has been healthy all along, and
+        -- must not take the group back at once.
         local since = math.min(node.health_for, node.state_for)
         if since >= s then
             return true, ("%s preferred, healthy for %s"):format(node.name, seconds(since))
@@ -108,25 +124,24 @@ function guards.preferred_healthy_for(s)
     end
 end
 
---- True when an all-clear from outside wants `node` to take the baton back, and it is healthy: for a
---- policy that moves back only then. See `alerts` of the policy.
+--- Returns a guard that is true if an external all-clear requests a failback to the node, and the node is healthy. Use
+--- it to fail back only on an all-clear; see the policy key `alerts`.
 ---@return Guard
 function guards.all_clear()
     return function(node)
-        if node.wanted ~= "failback" then
-            return false, "no all-clear from outside wants a failback"
+        if node.requested_move ~= "failback" then
+            return false, "external monitoring has not cleared its alarm to request a failback"
         end
-        return node.healthy == true, node.healthy and node.wanted_why or ("%s is not healthy%s"):format(node.name,
-            because(node))
+        return node.healthy == true, node.healthy and node.request_reason or ("%s is not healthy%s"):format(node.name,
+            format_health_reason_suffix(node))
     end
 end
 
---- True when every guard is; the reason is then the first one's. Otherwise it names all that
---- do not hold.
+--- Returns a guard that is true if all guards are. Its reason is the first guard's, or those of all false guards.
 ---@param ... Guard
 ---@return Guard
 function guards.all(...)
-    local list = { ... }
+    local list = validate_guard_arguments(...)
     return function(node, group)
         local all, first, no, again, open = true, nil, nil, 0, false
         for i = 1, #list do
@@ -147,11 +162,11 @@ function guards.all(...)
     end
 end
 
---- True when at least one guard is. The reason is that of those that hold, or of all.
+--- Returns a guard that is true if any guard is. Its reason joins those of the true guards, or else of all.
 ---@param ... Guard
 ---@return Guard
 function guards.any(...)
-    local list = { ... }
+    local list = validate_guard_arguments(...)
     return function(node, group)
         local yes, no, again = {}, {}, nil
         for _, guard in ipairs(list) do
@@ -170,10 +185,11 @@ function guards.any(...)
     end
 end
 
---- True when the guard is not; with its own reason.
+--- Returns a guard that inverts the result of `guard`, and keeps the reason.
 ---@param guard Guard
 ---@return Guard
 function guards.negate(guard)
+    validate_guard_arguments(guard)
     return function(node, group)
         local holds, why, s = guard(node, group)
         return not holds, why, s
@@ -182,41 +198,35 @@ end
 
 local day_names = { "sun", "mon", "tue", "wed", "thu", "fri", "sat" }
 
-local function minutes(text, name)
+local function parse_time_of_day(text, name)
     local h, m = tostring(text):match("^(%d%d?):(%d%d)$")
     h, m = tonumber(h), tonumber(m)
     if not h or h > 24 or m > 59 or h * 60 + m > 1440 then
-        error(('within_hours: %s is a time of day like "22:30", not %s'):format(name,
+        error(('within_hours: %s must be a time of day like "22:30", not %s'):format(name,
             tostring(text)), 3)
     end
     return h * 60 + m
 end
 
-local function day_set(days)
+local function parse_weekdays(days)
     if days == nil then
         return nil
     end
     local set = {}
     for _, day in ipairs(days) do
-        local number_of
-        for i, name in ipairs(day_names) do
-            if type(day) == "string" and day:lower() == name then
-                number_of = i - 1
-            end
-        end
-        if not number_of then
+        local _, index = tables.find(day_names, function(name) return type(day) == "string" and day:lower() == name end)
+        if not index then
             error(("within_hours: no day %s; there are: %s"):format(tostring(day),
                 table.concat(day_names, ", ")), 3)
         end
-        set[number_of] = true
+        set[index - 1] = true
     end
     return set
 end
 
--- Seconds from `now` (since 1970, local) until the window's next edge, and whether `now`
--- is inside. A window that ends before it begins goes on past midnight and belongs to the
--- day on which it began.
-local function window(now, from, to, days)
+-- Returns whether `now` (local time, seconds since 1970) is inside the time window, and the seconds until that changes.
+-- A window with `to` before `from` spans midnight, and belongs to the day on which it began.
+local function is_within_time_window(now, from, to, days)
     local length = (to - from) % 1440 * 60
     if length == 0 then
         length = 86400
@@ -238,110 +248,84 @@ local function window(now, from, to, days)
     return false, next_open
 end
 
---- True at these hours. `negate(within_hours{…})` keeps a maintenance window free of moves.
+--- Returns a guard that is true within a time window; `negate(within_hours { … })` prevents moves in that window.
+--- Raises an error for an invalid time or day.
 ---@param spec { from: string, to: string, days?: string[], utc_offset?: number }
----  from, to: "22:30"; a window may go past midnight. days: "mon" … "sun", on which it
----  begins; all days if missing. utc_offset: hours that local time is ahead of UTC (0).
+---   from, to: such as "22:30"; the window may span midnight. days: "mon" … "sun", on which the window begins
+---   (default: all). utc_offset: hours by which local time is ahead of UTC (default: 0).
 ---@return Guard
 function guards.within_hours(spec)
-    local from, to = minutes(spec.from, "from"), minutes(spec.to, "to")
-    local days = day_set(spec.days)
+    local from, to = parse_time_of_day(spec.from, "from"), parse_time_of_day(spec.to, "to")
+    local days = parse_weekdays(spec.days)
     local offset = (spec.utc_offset or 0) * 3600
     local name = ("%s to %s%s"):format(spec.from, spec.to, days and " on " .. table.concat(spec.days, ", ") or "")
     return function()
-        local inside, s = window(wall() + offset, from, to, days)
-        return inside, (inside and "it is within " or "it is not within ") .. name, s
+        local inside, s = is_within_time_window(wall() + offset, from, to, days)
+        return inside, (inside and "the time is within " or "the time is not within ") .. name, s
     end
 end
 
--- What makes a place no better than the one the service is in: the probe has failed on the
--- active node, and the target has not been seen well by it since.
-local function seen_well_since(node, active_node, name)
-    local there = active_node[name]
-    if not there.failed then
+-- Returns false and why if the probe has failed on the active node, and has not passed on the target `node` since.
+local function has_probe_passed_on_target(node, active_node, name)
+    local on_active = active_node[name]
+    if not on_active.failed then
         return true
     end
-    local here = node[name]
-    if here.failed then
-        return false, ("%s failed on %s too: there is no better place"):format(name, node.name)
+    local on_target = node[name]
+    if on_target.failed then
+        return false, ("%s failed on %s too: a move would not help"):format(name, node.name)
     end
-    if here.unknown then
-        return false, ("%s failed on %s and is unknown on %s"):format(name, active_node.name, node.name)
+    if on_target.unknown then
+        return false, ("%s failed on %s, and that probe has no result on %s"):format(name, active_node.name, node.name)
     end
-    if here.seen_for > there.since_for or here.last ~= "ok" then
+    if on_target.seen_for > on_active.since_for or on_target.last ~= "ok" then
         return false, ("%s failed on %s: waiting for a new probe from %s"):format(name, active_node.name, node.name)
     end
     return true
 end
 
-local function set_of(names)
-    local set = {}
-    for _, name in ipairs(names or {}) do
-        set[name] = true
-    end
-    return set
-end
-
-local function first_among(names, set)
-    for _, name in ipairs(names) do
-        if set[name] then
-            return name
-        end
-    end
-end
-
-local function all_among(names, set)
-    for _, name in ipairs(names) do
-        if not set[name] then
-            return false
-        end
-    end
-    return true
-end
-
---- True unless the active node's only fault is one of the `shared` probes, which look at something
---- that all nodes share (the share, the time), and `node` has not passed that probe since.
---- It keeps a fault of the shared thing, which one node notices a moment before the other,
---- from moving the service. A failed probe among `own` is reason enough, whatever the
---- shared ones say, unless it has just failed on `node`, too.
+--- Returns a guard that is false if a move would not fix the active node's failure.
 ---
---- Failures only of the probes in `way`, which reach the active node as clients do, are no reason either: another
---- machine may have taken the address. If others ask at that address, too, `taken` names them: they are no
---- reason while another machine has it.
----@param spec { shared: string[], own: string[], way?: string[], taken?: Taken }  names of probes
+--- A failed `shared` probe checks something that all nodes use, such as the share or the time. It justifies a move only
+--- after it has passed again on the target, because one node may notice a common failure a moment before the other. A
+--- failed `own` probe always justifies a move, unless it has just failed on the target too.
+---
+--- Failures of only `client_path` probes, which connect as clients do, justify no move: another machine may have the
+--- floating address. `conflict` names further probes of that address, which are ignored during such a conflict.
+---@param spec { shared: string[], own: string[], client_path?: string[], conflict?: AddressConflict }  probe names
 ---@return Guard
-function guards.better_place(spec)
-    local shared, own, is_way = spec.shared, spec.own, set_of(spec.way)
+function guards.move_would_help(spec)
+    local shared, own, is_client_path = spec.shared, spec.own, tables.to_set(spec.client_path or {})
     return function(node, group)
         local active_node = group.active_node
         if active_node == nil then
             return true, "nobody owns the group"
         end
-        local failed, misled = health.unexplained(active_node, active_node.failed_probes, spec.taken)
-        if misled and #failed == 0 then
-            return false, misled
+        local failed, ignored = health.filter_conflict_failures(active_node, active_node.failed_probes, spec.conflict)
+        if ignored and #failed == 0 then
+            return false, ignored
         end
         if #failed > 0 then
-            local fault = first_among(own, set_of(failed))
-            -- Once it has failed there often enough to count, `health` says what that means.
+            local fault = tables.find(own, function(name) return tables.contains(failed, name) end)
+            -- Veto the move while the probe has only begun to fail on the target; later `health` decides.
             if fault and node[fault].ok and node[fault].last == "failed" then
-                return false, ("%s failed on %s too: there is no better place"):format(fault, node.name)
+                return false, ("%s failed on %s too: a move would not help"):format(fault, node.name)
             end
             if fault then
                 return true, ("%s failed on %s itself"):format(fault, active_node.name)
             end
             for _, name in ipairs(shared) do
-                local better, why = seen_well_since(node, active_node, name)
-                -- What the target is healthy with says nothing against it, if the active node has another fault.
+                local better, why = has_probe_passed_on_target(node, active_node, name)
+                -- Ignore a probe failure that leaves the move's target healthy, if the active node has another too.
                 if not better and not (#failed > 1 and node.healthy and node[name].failed) then
                     return false, why
                 end
             end
         end
-        if #failed > 0 and all_among(failed, is_way) then
-            return false, ("%s itself is well, and a move would not help"):format(active_node.name)
+        if #failed > 0 and not tables.find(failed, function(name) return not is_client_path[name] end) then
+            return false, ("only the clients' path to %s fails, and a move would not help"):format(active_node.name)
         end
-        return true, node.name .. " is no worse off than " .. active_node.name
+        return true, node.name .. " is at least as healthy as " .. active_node.name
     end
 end
 

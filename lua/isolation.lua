@@ -1,26 +1,26 @@
---- Isolation: is the controller itself the one that is cut off?
---
--- A controller that sees nobody should not conclude that everybody is dead. The probe pings the
--- gateway of the configuration from the controller, and where that is silent or missing asks the
--- ping hosts (TCP); the guard lets nothing move while none of them answers.
---
---   probes      = { uplink = isolation.probe { every = 2 }, … }
---   transitions = { { …, when = all(active_unhealthy_for(6), isolation.not_isolated "uplink") } }
+--- Detects whether the controller itself is cut off from the network.
+---
+--- A controller that reaches no node must not conclude that all nodes are dead. The probe pings the configured gateway
+--- from the controller; if that fails or there is none, it connects to the ping hosts by TCP. The guard prevents moves
+--- while none of them answers.
+---
+---   probes      = { uplink = isolation.probe { every = 2 }, … }
+---   transitions = { { …, when = all(active_unhealthy_for(6), isolation.not_isolated "uplink") } }
 
 local powershell = require "powershell"
 local remote     = require "remote"
 
 local isolation = {}
 
--- No answer. A server without the program says nothing of its network.
-local SILENT = { [1] = true }
+-- The exit code of ping for "no reply". Other codes, as for a missing program, leave the result unknown.
+local NO_REPLY = { [1] = true }
 
 -- https://learn.microsoft.com/powershell/module/microsoft.powershell.management/test-connection
-local REACHED = [[
+local WINDOWS_PING = [[
 $there = Test-Connection -ComputerName $args[0] -Count 1 -Quiet
 if (-not $there) { exit 1 }]]
 
-local function split(ping_host)
+local function split_host_port(ping_host)
     local host, port = ping_host:match("^%[(.+)%]:(%d+)$")
     if not host then
         host, port = ping_host:match("^([^:]+):(%d+)$")
@@ -28,63 +28,58 @@ local function split(ping_host)
     return host, tonumber(port)
 end
 
--- Who is asked, with a function each that says whether it answers; made once for a timeout.
-local function make_targets(timeout)
+-- Returns the ping request for the gateway, and a function for each ping host that returns whether it answers.
+local function make_ping_targets(timeout)
     local names, jobs, gateway = {}, {}, nil
     if group.gateway then
-        timeout = #group.ping_hosts > 0 and timeout / 2 or timeout -- the others come after it
+        timeout = #group.ping_hosts > 0 and timeout / 2 or timeout -- leave time for the ping hosts
         gateway = { name = "gateway " .. group.gateway, echo = { host = group.gateway, timeout = timeout } }
     end
     for _, ping_host in ipairs(group.ping_hosts) do
-        local host, port = split(ping_host)
+        local host, port = split_host_port(ping_host)
         local connect = { host = host, port = port, timeout = timeout }
         names[#names + 1] = "ping host " .. ping_host
         jobs[#jobs + 1] = function()
             local result = tcp(connect)
-            -- A refusal is an answer: somebody is there.
+            -- A refused connection proves that the host is reachable.
             return result.ok or result.refused
         end
     end
     return { gateway = gateway, names = names, jobs = jobs }
 end
 
-local function status(asked)
-    local gateway = asked.gateway
+-- Pings the gateway and, if that fails, connects to all ping hosts. Returns true if any answers, or none is configured.
+local function does_any_ping_target_answer(targets)
+    local gateway = targets.gateway
     if gateway and ping(gateway.echo).ok then
         return true, "answer from " .. gateway.name
-    elseif not gateway and #asked.names == 0 then
-        return true, "no gateway or ping host is configured to ask"
+    elseif not gateway and #targets.names == 0 then
+        return true, "no gateway or ping host is configured"
     end
-    local heard, answers = {}, { parallel(table.unpack(asked.jobs)) }
-    for i, name in ipairs(asked.names) do
+    local reached, answers = {}, { parallel(table.unpack(targets.jobs)) }
+    for i, name in ipairs(targets.names) do
         if answers[i] then
-            heard[#heard + 1] = name
+            reached[#reached + 1] = name
         end
     end
-    if #heard > 0 then
-        table.sort(heard)
-        return true, "answer from " .. table.concat(heard, ", ")
+    if #reached > 0 then
+        table.sort(reached)
+        return true, "answer from " .. table.concat(reached, ", ")
     end
-    local silent = table.move(asked.names, 1, #asked.names, gateway and 2 or 1, { gateway and gateway.name })
+    local silent = table.move(targets.names, 1, #targets.names, gateway and 2 or 1, { gateway and gateway.name })
     return false, "no answer from " .. table.concat(silent, ", ")
 end
 
---- Ask the gateway, then all ping hosts at once. True if one answers, false if none does.
----@param timeout number  seconds
----@return boolean
----@return string detail
-function isolation.status(timeout)
-    return status(make_targets(timeout))
-end
-
---- The probe. It runs once, beside the active node's probes, not for each node. `fall` is 1
---- by default: it must notice a cut before the probes of the nodes do.
+--- Returns a probe of the controller's network. By default it runs once per interval, as a probe of the active node,
+--- and `fall` is 1, so that it detects a network failure before the probes of the nodes do.
 ---@param spec? { every?: number, timeout?: number, fall?: integer, rise?: integer, on?: string }
+---   defaults: every = 2, timeout = 1 (seconds), fall = 1, rise = 1, on = "active"
+---@return Probe
 function isolation.probe(spec)
     spec = spec or {}
     local timeout = spec.timeout or 1
-    -- A little less than the probe's own time, or silence would end as "unknown".
-    local asked = make_targets(timeout * 0.8)
+    -- Use less than the probe's timeout, or a missing reply would give "unknown" instead of "failed".
+    local targets = make_ping_targets(timeout * 0.8)
     return probe.custom {
         every = spec.every or 2,
         timeout = timeout,
@@ -93,39 +88,39 @@ function isolation.probe(spec)
         on = spec.on or "active",
         pure = true,
         run = function()
-            return status(asked)
+            return does_any_ping_target_answer(targets)
         end,
     }
 end
 
---- The other way round: does each server reach the gateway itself? Its clients may come by another network
---- than the controller, and only the server sees that their network is down. For `tolerated` of
---- fitness.needs: a gateway that answers no server counts against none of them.
+--- Returns a probe that pings the gateway from each server. Clients may use another network than the controller, and
+--- only the server can detect its failure. List the probe in `tolerated` of health.needs, so that a gateway that
+--- answers no server is ignored.
 ---@param spec { every: number, timeout: number }  seconds
 ---@return Probe
 function isolation.gateway_probe(spec)
-    local words = { yes = "it reaches " .. group.gateway, no = "it does not reach gateway " .. group.gateway }
+    local words = { yes = "reply from gateway " .. group.gateway, no = "no reply from gateway " .. group.gateway }
     return probe.custom {
         every = spec.every, timeout = spec.timeout, fall = 2, rise = 1, pure = true,
         run = function(node)
-            local fields = { timeout = spec.timeout, asks = "gateway.up" }
+            local fields = { timeout = spec.timeout, query = "gateway.up" }
             if remote.is_windows(node) then
-                return remote.answer(powershell.run(node, fields, REACHED, group.gateway), SILENT, words)
+                return remote.to_yes_no(powershell.run(node, fields, WINDOWS_PING, group.gateway), NO_REPLY, words)
             end
             fields.command = { "ping", "-c", "1", "-W", tostring(math.ceil(spec.timeout / 2)), group.gateway }
-            return remote.answer(node:exec(fields), SILENT, words)
+            return remote.to_yes_no(node:exec(fields), NO_REPLY, words)
         end,
     }
 end
 
--- What was seen of a server while the controller was cut off says nothing about that server. So
--- of its probes that have failed, one must have failed again, by a look that began since.
-local function seen_since(active_node, failed, uplink)
-    local stale, better
+-- Returns true if a failed probe of the active node has failed again in a run that began after the controller's network
+-- came back. Results from the time when the controller was cut off prove nothing.
+local function probe_failed_since_reconnect(active_node, failed, uplink)
+    local stale, recovered
     for _, name in ipairs(failed) do
         local seen = active_node[name]
         if seen.last ~= "failed" then
-            better = name
+            recovered = name
         elseif seen.seen_for + seen.latency <= uplink.since_for then
             return true
         else
@@ -135,25 +130,25 @@ local function seen_since(active_node, failed, uplink)
     if stale then
         return false, ("the controller may have been cut off until %d s ago: waiting for a new %s probe")
             :format(math.floor(uplink.since_for), stale)
-    elseif better then
-        return false, ("%s may be well again: the last %s probe did not fail"):format(active_node.name, better)
+    elseif recovered then
+        return false, ("%s may have recovered: the last %s probe did not fail"):format(active_node.name, recovered)
     end
     return true
 end
 
---- False while the probe of that name says that neither gateway nor ping host answers, and then
---- until the active node has been probed again. A heartbeat (probe.ping) fails sooner than a cut may
---- be noticed: if one is named, gateway or ping host must have answered since it began to fail.
----@param name? string  of the probe in `probes`; "uplink" if missing
----@param heartbeat? { probe: string, fails_in: number }  seconds from its first failure to the last
+--- Returns a guard that is false while neither the gateway nor a ping host answers, and afterwards until the active
+--- node has been probed again. A heartbeat (probe.ping) can fail before the isolation is detected, so with `heartbeat`
+--- the gateway or a ping host must also have answered since the heartbeat began to fail.
+---@param name? string  the name of the isolation.probe in `probes` (default: "uplink")
+---@param heartbeat? { probe: string, fails_in: number }  the ping probe's name, and the seconds that it takes to fail
 ---@return Guard
 function isolation.not_isolated(name, heartbeat)
     name = name or "uplink"
     if group.peers then
-        -- Who is cut off can't keep its lease, and is the worse place: no reason to keep the service there.
-        return function() return true, "each node looks after itself" end
+        -- An isolated peer loses its lease, so isolation is no reason to keep the service on that node.
+        return function() return true, "in peer mode each node checks its own network" end
     end
-    local nodes -- asked for once: each time makes a new table
+    local nodes -- cached, because each read of view.nodes allocates a table
     return function(_, view)
         nodes = nodes or view.nodes
         local active_node = view.active_node
@@ -165,13 +160,14 @@ function isolation.not_isolated(name, heartbeat)
             end
             local failed = node == active_node and uplink.status == "ok" and node.failed_probes
             if failed and #failed > 0 then
-                local fresh, why = seen_since(node, failed, uplink)
+                local fresh, why = probe_failed_since_reconnect(node, failed, uplink)
                 if not fresh then
                     return false, why
                 end
-                local beat = heartbeat and node[heartbeat.probe]
-                if beat and beat.failed and uplink.seen_for > beat.since_for + heartbeat.fails_in then
-                    return false, node.name .. " is silent, but the controller may be cut off: waiting for " .. name
+                local pings = heartbeat and node[heartbeat.probe]
+                if pings and pings.failed and uplink.seen_for > pings.since_for + heartbeat.fails_in then
+                    return false,
+                        node.name .. " does not answer, but the controller may be cut off: waiting for " .. name
                 end
             end
         end

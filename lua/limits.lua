@@ -1,8 +1,7 @@
---- Preflight checks: will the servers take the probes for an attack?
---
--- The probes keep within the default limits of sshd, Postfix, Dovecot, fail2ban and SmarterMail. These
--- checks find the stricter settings for which only an exemption helps. See PROBES AND SERVER LIMITS in
--- baton-policy(7).
+--- Preflight checks that the servers' rate limits and fail2ban will not block the probes.
+---
+--- The probes stay within the default limits of sshd, Postfix, Dovecot, fail2ban and SmarterMail. These checks find
+--- stricter settings, which need an exemption. See PROBES AND SERVER LIMITS in baton-policy(7).
 
 local remote = require "remote"
 
@@ -10,7 +9,7 @@ local limits = {}
 
 -- ---- Addresses ---------------------------------------------------------------------------------
 
--- The bytes of an IPv4 or IPv6 address; nil for anything else.
+-- Returns the bytes of an IPv4 or IPv6 address, or nil if the text is neither.
 local function parse_address(text)
     local bytes = { text:match "^(%d+)%.(%d+)%.(%d+)%.(%d+)$" }
     if #bytes == 4 then
@@ -36,11 +35,11 @@ local function is_in_network(address, network, bits)
     return true
 end
 
---- Is the address in a list such as "127.0.0.0/8 [::1]/128, 192.0.2.7"?
+--- Checks whether an IP address is in a list of addresses and networks.
 ---@param address string
----@param list string
----@return boolean? listed  nil: only if a host name, a file or a table in the list covers it
-function limits.is_listed(address, list)
+---@param list string  such as "127.0.0.0/8 [::1]/128, 192.0.2.7"
+---@return boolean? listed  nil: unknown, because the list has a host name, file or table that may cover the address
+function limits.is_ip_in_network_list(address, list)
     local own, listed = parse_address(address), false
     for entry in list:gsub("[%[%]]", ""):gmatch "[^%s,]+" do
         local text, bits = entry:match "^([^/]*)/?(%d*)$"
@@ -56,7 +55,7 @@ end
 
 -- ---- Postfix -----------------------------------------------------------------------------------
 
--- Each SMTP probe counts once against each of these.
+-- Each SMTP probe counts once against each of these Postfix limits.
 local RATES = { "smtpd_client_connection_rate_limit", "smtpd_client_message_rate_limit",
     "smtpd_client_recipient_rate_limit" }
 
@@ -64,7 +63,7 @@ local READ_SETTINGS = script_file "limits/read_settings.sh"
 
 local UNITS = { [""] = 1, s = 1, m = 60, h = 3600, d = 86400, w = 604800 }
 
-local function read_settings(node)
+local function read_postfix_settings(node)
     local command = { "sh", "-c", READ_SETTINGS, "sh", param.postfix_config or "/etc/postfix",
         "anvil_rate_time_unit", "smtpd_client_event_limit_exceptions", table.unpack(RATES) }
     local result, found = node:exec { command = command, timeout = 20 }, {}
@@ -74,16 +73,16 @@ local function read_settings(node)
     return result.ok and found or nil, result
 end
 
--- `per_second`: SMTP probes of the active node.
-local function check_postfix(node, found, per_second)
+-- Returns a problem and advice if a Postfix rate limit is too low for `per_second` SMTP probes.
+local function check_postfix_limits(node, found, per_second)
     local count, unit = (found.anvil_rate_time_unit or "60s"):match "^(%d+)(%a?)$"
     local seconds = (tonumber(count) or 60) * (UNITS[unit] or 1)
-    local needed = math.ceil(per_second * seconds) + 1 -- and the tripwire
+    local needed = math.ceil(per_second * seconds) + 1 -- plus the idle connection that detects a crash
     local exceptions = found.smtpd_client_event_limit_exceptions or ""
     for _, name in ipairs(RATES) do
         local limit = tonumber(found[name]) or 0
-        if limit > 0 and limit < needed and limits.is_listed(found.client, exceptions) == false then
-            return ("Postfix's %s is %d in %d s, and the probes need %d"):format(name, limit, seconds, needed),
+        if limit > 0 and limit < needed and limits.is_ip_in_network_list(found.client, exceptions) == false then
+            return ("Postfix's %s is %d in %d s, but the health probes need %d"):format(name, limit, seconds, needed),
                 ("on %s: add %s to smtpd_client_event_limit_exceptions in main.cf, then postfix reload")
                     :format(node.name, found.client)
         end
@@ -92,7 +91,7 @@ end
 
 -- ---- fail2ban ----------------------------------------------------------------------------------
 
--- Prints a line for each jail that counts connections without a login: its name, then its ignoreip.
+-- A script that prints each fail2ban jail that counts connections without a login: its name, then its ignoreip.
 local READ_JAILS = [[
 for jail in $(fail2ban-client status 2>/dev/null | sed -n 's/.*Jail list://p' | tr , ' '); do
     fail2ban-client get "$jail" failregex | grep -q 'no auth attempts' || continue
@@ -102,8 +101,8 @@ done]]
 local function check_fail2ban(node, found)
     local result = found.fail2ban and node:exec { command = remote.shell(READ_JAILS), timeout = 30 }
     for jail, ignored in (result and result.out or ""):gmatch "jail (%S+)([^\n]*)" do
-        if limits.is_listed(found.client, ignored) == false then
-            return ("fail2ban's jail %s bans clients that don't log in, as the IMAP and POP3 probes"):format(jail),
+        if limits.is_ip_in_network_list(found.client, ignored) == false then
+            return ("fail2ban's jail %s bans clients that don't log in, such as the IMAP and POP3 probes"):format(jail),
                 ("on %s: add %s to ignoreip in /etc/fail2ban/jail.local, then fail2ban-client reload")
                     :format(node.name, found.client)
         end
@@ -112,43 +111,42 @@ end
 
 -- ---- The checks --------------------------------------------------------------------------------
 
-local function mail_check(smtp_per_second, has_mailbox_probe)
+local function make_mail_limits_check(smtp_per_second, has_mailbox_probe)
     return {
-        name = "limits", title = "the server's limits allow the probes", timeout = 60,
+        name = "limits", title = "the server's rate limits allow the probes", timeout = 60,
         run = function(node)
             if node.transport ~= "ssh" then
-                return true, "it probes itself"
+                return true, "the node runs its own probes"
             end
-            local found, result = read_settings(node)
+            local found, result = read_postfix_settings(node)
             if not found then
-                return remote.unanswered(result)
+                return remote.to_unknown(result)
             end
             local problem, advice
             if found.client and smtp_per_second > 0 then
-                problem, advice = check_postfix(node, found, smtp_per_second)
+                problem, advice = check_postfix_limits(node, found, smtp_per_second)
             end
             if found.client and has_mailbox_probe and not problem then
                 problem, advice = check_fail2ban(node, found)
             end
-            return not problem, problem or "none of Postfix or fail2ban is in the way", advice
+            return not problem, problem or "neither Postfix nor fail2ban blocks the probes", advice
         end,
     }
 end
 
-local function sshd_check(name)
+local function make_sshd_lockout_warning_check(name)
     return {
         name = "sshd-probe", title = "no probe connects to sshd without logging in", on = "group",
         advice = "in the policy, use probe.ssh instead",
         run = function()
-            return false, ("probe %s does; OpenSSH 9.8 and later, and fail2ban, lock the controller out"):format(name)
+            return false, ("probe %s does not log in; OpenSSH 9.8 and later, and fail2ban, lock the controller out")
+                :format(name)
         end,
     }
 end
 
---- The checks that the policy's probes call for.
----@param spec PolicySpec
----@return CheckSpec[]
-function limits.checks(spec)
+--- Returns the preflight checks of server limits that apply to the policy's probes.
+function limits.make_rate_limit_checks(spec)
     local smtp_per_second, has_mailbox_probe, of_sshd, by_ssh = 0, false, nil, false
     for name, made in pairs(type(spec.probes) == "table" and spec.probes or {}) do
         local kind = type(made) == "table" and made.kind
@@ -162,9 +160,9 @@ function limits.checks(spec)
     for _, node in ipairs(group.nodes) do
         by_ssh = by_ssh or node.transport == "ssh"
     end
-    local list = { of_sshd and sshd_check(of_sshd) }
+    local list = { of_sshd and make_sshd_lockout_warning_check(of_sshd) }
     if by_ssh and (smtp_per_second > 0 or has_mailbox_probe) then
-        list[#list + 1] = mail_check(smtp_per_second, has_mailbox_probe)
+        list[#list + 1] = make_mail_limits_check(smtp_per_second, has_mailbox_probe)
     end
     return list
 end

@@ -1,56 +1,54 @@
---- The settings on_gain and on_loss: lines for /bin/sh that run on the node that has gained or lost the group.
---
--- They follow from status checks, not from the steps of a move. So they also run after an adoption, after a stop by
--- the guardian, and on a node that comes back from a cut. The node remembers which one has run last.
+--- Implements the settings on_gain and on_loss. These shell commands run on a node that has gained or lost the group.
+---
+--- Status checks trigger these hooks, not the steps of a move. So they also run after an adoption, after a stop by the
+--- guardian, and on a node that becomes reachable again. The node records which hook ran last.
 
 local remote = require "remote"
+local tables = require "tables"
 
 local node_hooks = {}
 
 local RUN    = script_file "node_hook/run.sh"
 local EVENTS = { none = 0, gain = 1, loss = 2 }
 
-local function send(set, node, event, timeout)
-    local addresses = {}
-    for i, place in ipairs(group.addresses) do
-        addresses[i] = place.cidr
-    end
-    return node:exec { timeout = timeout, asks = event == "none" and "validation" or nil,
+local function run_gain_or_loss_hook(set, node, event, timeout)
+    local addresses = tables.list_field(group.addresses, "cidr")
+    return node:exec { timeout = timeout, query = event == "none" and "validation" or nil,
         effect = event ~= "none" and "on_" .. event or nil, housekeeping = event ~= "none" or nil,
-        command = remote.shell(RUN, group.name, remote.variable(EVENTS[event]), set.on_gain or "", set.on_loss or "",
-            "BATON_GROUP=" .. group.name, "BATON_NODE=" .. node.name,
+        command = remote.shell(RUN, group.name, remote.encode_number(EVENTS[event]), set.on_gain or "",
+            set.on_loss or "", "BATON_GROUP=" .. group.name, "BATON_NODE=" .. node.name,
             "BATON_FLOATING_ALL=" .. table.concat(addresses, " ")) }
 end
 
---- Run the hook that is due after a status check, if any. Waits, but not for a slow hook.
+--- Runs the hook that is due after a status check, if any, and logs a failure. Waits, but not for a slow hook.
 ---@param list ResourceList
 ---@param node Node
----@param event "gain"|"loss"|false|nil  gain: the node owns the group, and all resources run. loss: none does
+---@param event "gain"|"loss"|false|nil  gain: the node owns the group and all resources run; loss: no resource runs
 ---@param timeout number  seconds
-function node_hooks.notify(list, node, event, timeout)
+function node_hooks.run_if_due(list, node, event, timeout)
     local set, seen = list.settings, list.seen[node]
     if (set.on_gain or set.on_loss) and event and event ~= seen.hook_event then
-        seen.hook_event = nil -- The status check may reach its deadline meanwhile.
-        local result = send(set, node, event, timeout)
+        seen.hook_event = nil -- Forget the last hook first: this task may be cancelled during the request.
+        local result = run_gain_or_loss_hook(set, node, event, timeout)
         seen.hook_event = not result.unknown and event or nil
         if result.failed then
-            log("warning", ("%s: %s"):format(node.name, remote.complaint(result)))
+            log("warning", ("%s: %s"):format(node.name, remote.format_error(result)))
         end
     end
 end
 
---- The check that shows a failed hook in `baton status`; nil if the group has no such hooks.
----@param set table  the settings
----@return Check?
-function node_hooks.check(set)
+--- Returns the check that shows a failed hook in `baton status`. Raises an error if hooks are set for Windows nodes.
+---@param set table  the policy's settings
+---@return Check? check  nil if neither on_gain nor on_loss is set
+function node_hooks.make_hook_failure_check(set)
     if not (set.on_gain or set.on_loss) then
         return nil
     elseif remote.is_windows(group.nodes[1]) then
         error("the settings on_gain and on_loss are lines for /bin/sh, and need Linux nodes", 0)
     end
-    return check { name = "node-hooks", title = "the last on_gain or on_loss has succeeded",
-        advice = "correct the command, and run it there by hand. This check passes after the next move",
-        run = function(node) return remote.done(send(set, node, "none", 20)) end }
+    return check { name = "node-hooks", title = "the last on_gain or on_loss hook command succeeded",
+        advice = "correct the command, and run it on the node by hand. This check passes after the next move",
+        run = function(node) return remote.to_outcome(run_gain_or_loss_hook(set, node, "none", 20)) end }
 end
 
 return node_hooks

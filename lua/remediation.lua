@@ -1,7 +1,7 @@
---- Remediation: what is tried on a node before anything moves.
---
--- Each function returns an item for `remediation` of a policy. The item is a function of the group's resources,
--- which the policy calls when it is complete.
+--- Remediation: repairs that are tried on a node before the service moves.
+---
+--- Each function returns an item for the policy key `remediation`. The item is a function of the group's ResourceList,
+--- and is called when the policy is complete.
 
 local health       = require "health"
 local remote       = require "remote"
@@ -12,17 +12,18 @@ local remediation = {}
 
 local MOUNT = script_file "resource/mount.sh"
 
-local REFUSAL     = 400 -- from this value of a probe on, the service runs and refuses its work with that code
-local NOT_MOUNTED = 2   -- the value of probe.share then
-local HANG        = 5   -- seconds; a probe that fails later has waited for a service that hangs
-local LAST_RESORT = 30  -- seconds; a node that could take over has done so by then
+local REFUSAL     = 400 -- a probe value from here up is the error code of a service that runs but refuses requests
+local NOT_MOUNTED = 2   -- the value of probe.share if the share is not mounted
+local HANG        = 5   -- seconds; a probe that takes this long to fail was waiting for a hung service
+local LAST_RESORT = 30  -- seconds of failure after which any usable standby would have taken over
 
-local function is_failing(observed)
+local function is_probe_failing(observed)
     return observed.failed and observed.last ~= "ok"
 end
 
--- The last observation counts: a server that has just died is reachable until the probe has failed often enough.
-local function find_obstacle(list, node)
+-- Returns why a restart can't work on the node, or nil. Uses the latest probe results, because the status of a probe
+-- stays ok for a while after its server has died.
+local function find_reason_not_to_restart(list, node)
     local login = list.login and node[list.login]
     if login and not (login.ok and login.last == "ok") then
         return ("%s can't be reached (%s)"):format(node.name, list.login)
@@ -34,14 +35,14 @@ local function find_obstacle(list, node)
     end
 end
 
-local function find_first_broken(list, node)
-    local broken, why = list:find_broken(node, false)
+local function find_first_broken_resource(list, node)
+    local broken, why = list:find_broken_resource(node, false)
     for i = 1, broken or #list do
         local failed = {}
         for _, name in ipairs(list.probes_of[i]) do
-            failed[#failed + 1] = is_failing(node[name]) and list:has_passed(name) and name or nil
+            failed[#failed + 1] = is_probe_failing(node[name]) and list:has_probe_passed(name) and name or nil
         end
-        failed = health.unexplained(node, failed, list.taken)
+        failed = health.filter_conflict_failures(node, failed, list.address_conflict)
         if #failed > 0 and not list:is_starting(node, i) then
             return i, ("%s failed: %s"):format(table.concat(failed, ", "), node[failed[1]].detail)
         end
@@ -49,17 +50,19 @@ local function find_first_broken(list, node)
     return broken, why
 end
 
---- Repair the active node: stop in reverse order back to the first broken resource, and start from there.
----@param spec? { attempts?: integer, within?: number, deadline?: number }  so many restarts (1) within so many
----  seconds (600); then the node may be given up. deadline: seconds for each start; the resource's timeout if missing
+--- Returns a remediation that stops the active node's resources back to the first broken one, and starts them again.
+---@param spec? { attempts?: integer, within?: number, deadline?: number }  at most `attempts` restarts (default: 1) in
+---   `within` seconds (default: 600) before a failover. deadline: seconds per start (default: the resource's timeout)
+---@return function
 function remediation.restart(spec)
     spec = spec or {}
+    resource.check_keys("remediation.restart", spec, "attempts, within, deadline")
     return function(list)
         return {
             on = "active", attempts = spec.attempts or 1, within = spec.within or 600,
             when = function(node)
-                local first, why = find_first_broken(list, node)
-                local obstacle = first and find_obstacle(list, node)
+                local first, why = find_first_broken_resource(list, node)
+                local obstacle = first and find_reason_not_to_restart(list, node)
                 if obstacle then
                     return false, ("%s, but %s"):format(why, obstacle)
                 end
@@ -70,16 +73,17 @@ function remediation.restart(spec)
     end
 end
 
---- Put a lost address back on the active node, without a restart: a restart of the network removes it.
----@param spec? { attempts?: integer, within?: number }  so many (2) within so many seconds (600)
-function remediation.put_address_back(spec)
+--- Returns a remediation that adds a lost floating address again, for example after a network restart on the node.
+---@param spec? { attempts?: integer, within?: number }  at most `attempts` (default: 2) in `within` seconds (600)
+---@return function
+function remediation.restore_address(spec)
     spec = spec or {}
     return function(list)
         return {
             on = "active", attempts = spec.attempts or 2, within = spec.within or 600,
             when = function(node)
-                local lost, why = list:find_broken(node, true)
-                lost = not list:find_broken(node, false) and lost or nil
+                local lost, why = list:find_broken_resource(node, true)
+                lost = not list:find_broken_resource(node, false) and lost or nil
                 return lost ~= nil, lost and "the address is lost: " .. why or "no address is lost"
             end,
             name = "put the floating address back", run = "restart",
@@ -87,7 +91,8 @@ function remediation.put_address_back(spec)
     end
 end
 
---- Start the resources that an edit has added, on the active node. Nothing else is restarted for them.
+--- Returns a remediation that starts newly configured resources on the active node, without restarting the others.
+---@return function
 function remediation.start_added()
     return function(list)
         local seconds = 0
@@ -98,15 +103,15 @@ function remediation.start_added()
         return {
             on = "active", attempts = 3, within = math.max(60, 3 * seconds),
             when = function(node)
-                local i = list:find_added(node)
-                return i ~= nil, i and list[i].name .. " was added to the configuration" or "nothing was added"
+                local i = list:find_newly_added_resource(node)
+                return i ~= nil, i and list[i].name .. " was added to the configuration" or "no resource was added"
             end,
             run = action {
-                name = "start what was added", deadline = seconds,
+                name = "start added resources", deadline = seconds,
                 run = function(node)
                     local done, why = true, nil
-                    while done and list:find_added(node) do
-                        done, why = list:start(list:find_added(node), node)
+                    while done and list:find_newly_added_resource(node) do
+                        done, why = list:start(list:find_newly_added_resource(node), node)
                     end
                     return done, why
                 end,
@@ -115,23 +120,24 @@ function remediation.start_added()
     end
 end
 
---- Mount a share again, on any node on which its probe fails. It must be in /etc/fstab.
----@param name string  of the probe
----@param path string
+--- Returns a remediation that mounts a share again on any node on which its probe finds it unmounted.
+---@param name string  the name of the share's probe
+---@param path string  the mount point, which must be in /etc/fstab
+---@return function
 function remediation.mount(name, path)
     return function(list)
         return {
             on = "any", attempts = 1, within = 30, requirement = true,
             when = function(node)
                 local login = list.login and node[list.login]
-                return is_failing(node[name]) and node[name].value == NOT_MOUNTED and (not login or login.ok),
+                return is_probe_failing(node[name]) and node[name].value == NOT_MOUNTED and (not login or login.ok),
                     node[name].detail
             end,
             run = action {
                 name = "mount " .. name, effect = "share.mount", deadline = 25,
                 run = function(node)
                     local result = node:exec { command = remote.shell(MOUNT, path), timeout = 20 }
-                    return remote.done(result, "mount " .. path)
+                    return remote.to_outcome(result, "mount " .. path)
                 end,
             },
         }
@@ -140,16 +146,16 @@ end
 
 -- Services that run on every node -----------------------------------------------------------------------------
 
-local function failing_services(node, services)
+local function list_failing_services(node, services)
     local names = {}
     for name in pairs(services) do
-        names[#names + 1] = is_failing(node[name]) and name or nil
+        names[#names + 1] = is_probe_failing(node[name]) and name or nil
     end
     return names
 end
 
--- Every node answers these probes with the code of a refusal.
-local function all_refuse(names)
+-- Returns true if the service on every node refuses these probes with an error code.
+local function do_all_nodes_return_error_codes(names)
     for _, name in ipairs(names) do
         for _, node in ipairs(group.nodes) do
             if node[name].last ~= "failed" or node[name].value < REFUSAL then
@@ -160,8 +166,8 @@ local function all_refuse(names)
     return #group.nodes > 1
 end
 
--- The service runs and fails at once on all nodes alike: a restart does not remove the cause.
-local function fails_everywhere(name, r)
+-- Returns true if the service runs on all nodes and its probe fails quickly on each: a restart would not help.
+local function probe_fails_on_all_nodes(name, r)
     for _, node in ipairs(group.nodes) do
         if #group.nodes == 1 or node[name].last ~= "failed" or node[name].latency >= HANG then
             return false
@@ -177,9 +183,9 @@ end
 
 local function restart_service(list, name, node)
     local r = list.services[name]
-    if requirements.is_doubtful(list, name) and resource.status(r, node) == "running"
-        or fails_everywhere(name, r) then
-        return false, ("not restarted: %s runs, and %s fails on all servers alike"):format(r.name, name)
+    if requirements.is_probe_misconfigured(list, name) and resource.status(r, node) == "running"
+        or probe_fails_on_all_nodes(name, r) then
+        return false, ("not restarted: %s runs, and the probe %s fails on all servers alike"):format(r.name, name)
     end
     local stopped, why = resource.stop(r, node)
     if stopped == false then
@@ -192,17 +198,17 @@ local function restart_service(list, name, node)
     return started, started and detail or ("start %s: %s"):format(r.name, detail)
 end
 
--- The cause, such as a full disk, may be gone. To ask a service that hangs would take too long.
-local function passes_again(list, name, node)
-    return list.probes[name].port and node[name].latency < HANG and list.host.ask(list.probes[name], node)
+-- Runs the probe again, because the cause, such as a full disk, may be gone. Skips a hung service, which is too slow.
+local function retry_probe(list, name, node)
+    return list.probes[name].port and node[name].latency < HANG and list.host.run_probe(list.probes[name], node)
 end
 
 local function restart_failed_services(list, node)
     local restarted = {}
-    while true do -- Probes do not all fail at the same moment.
+    while true do -- Repeat, because more services' probes may fail during the restarts.
         local settled = true
         for name, r in pairs(list.services) do
-            if node[name].failed and not restarted[r] and not passes_again(list, name, node) then
+            if node[name].failed and not restarted[r] and not retry_probe(list, name, node) then
                 restarted[r] = true
                 local done, why = restart_service(list, name, node)
                 if not done then
@@ -218,24 +224,27 @@ local function restart_failed_services(list, node)
     end
 end
 
---- Restart the required services whose probes fail.
----@param spec { attempts: integer, within: number, standby?: boolean }  standby: on the standbys, not the active node
+--- Returns a remediation that restarts the required services (those in `requires`) whose probes fail.
+---@param spec { attempts: integer, within: number, standby?: boolean }  at most `attempts` restarts in `within`
+---   seconds. standby: repair the standbys instead of the active node
+---@return function
 function remediation.restart_required(spec)
     return function(list)
         return {
             on = spec.standby and "any" or "active", attempts = spec.attempts, within = spec.within,
             requirement = true,
             when = function(node)
-                local names = node.owns_group == not spec.standby and failing_services(node, list.services) or {}
+                local names = node.owns_group == not spec.standby and list_failing_services(node, list.services) or {}
                 if #names == 0 then
                     return false, "nothing to restart"
                 end
-                local failed, obstacle = table.concat(names, ", "), find_obstacle(list, node)
-                if not obstacle and node[names[1]].latency >= HANG then -- It may still wait for the file server.
+                local failed, obstacle = table.concat(names, ", "), find_reason_not_to_restart(list, node)
+                -- A hung service may be waiting for the file server; a restart would not help then.
+                if not obstacle and node[names[1]].latency >= HANG then
                     obstacle = requirements.find_outage(list, list.shared_requirements)
                 end
-                if all_refuse(names) then
-                    return false, failed .. " is refused on all servers alike"
+                if do_all_nodes_return_error_codes(names) then
+                    return false, failed .. " gets a refusal on all servers, so a restart would not help"
                 elseif obstacle then
                     return false, ("%s failed, but %s"):format(failed, obstacle)
                 end
@@ -249,25 +258,26 @@ function remediation.restart_required(spec)
     end
 end
 
---- Start the required services that are stopped on the active node, once a minute: if its restarts are used up
---- and no other node has taken over, it is the only one left. What runs is left alone, for a probe may be wrong.
+--- Returns a remediation that starts stopped required services on the active node once a minute, as a last resort when
+--- no standby has taken over. It leaves running services alone, because a probe may be wrong.
+---@return function
 function remediation.start_required()
     return function(list)
         return {
             on = "active", attempts = 1, within = 60, requirement = true,
             when = function(node)
-                for _, name in ipairs(failing_services(node, list.services)) do
+                for _, name in ipairs(list_failing_services(node, list.services)) do
                     local seen = node[name]
                     if seen.last == "failed" and seen.value < REFUSAL and seen.since_for >= LAST_RESORT then
                         return true, ("%s failed, and no other server took over: %s"):format(name, seen.detail)
                     end
                 end
-                return false, "nothing has failed for long"
+                return false, "no required service has been failing long enough to be restarted"
             end,
             run = action {
-                name = "start what is stopped", deadline = list.restart_deadline or 30,
+                name = "start stopped services", deadline = list.restart_deadline or 30,
                 run = function(node)
-                    for _, name in ipairs(failing_services(node, list.services)) do
+                    for _, name in ipairs(list_failing_services(node, list.services)) do
                         if resource.status(list.services[name], node) == "stopped" then
                             local done, why = resource.start(list.services[name], node)
                             if not done then

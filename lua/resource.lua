@@ -1,74 +1,78 @@
---- Resources: what a group starts and stops. A kind of resource is a module that calls `resource.new`.
---
--- This module starts, stops and checks one resource on one node. The order of the list, the deadlines and the
--- escalation of a stop belong to the engine. The caller adds the step and the resource to an error.
+--- Defines resources, and starts, stops and checks one resource on one node.
+---
+--- A kind of resource is a module that calls `resource.new`. The engine handles the order of the resources, the
+--- deadlines and the escalation of a stop. Callers add the step and the resource's name to an error.
 
 local remote         = require "remote"
 local status_cache   = require "status_cache"
 local status_request = require "status_request"
+local tables         = require "tables"
 
 local resource = {}
 
 local Resource = {}
 
---- Seconds for a start or stop of a resource that has no timeout, neither configured nor its own.
+--- Default start and stop timeout in seconds, if none is configured and the resource reports none.
 resource.DEFAULT_TIMEOUT = 300
 
---- Seconds for one status request.
+--- Timeout in seconds of one status request.
 resource.status_timeout = 5
 
---- What is run on a node, in one of four forms. The first three are plain data, so that they can be recorded in the
---- journal and given to the guardian.
----   { "systemctl", "stop", "x" }                         a list of words
+--- A command that runs on a node, in one of four forms. The first three are plain data, so that they can be recorded in
+--- the journal and passed to the guardian.
+---   { "systemctl", "stop", "x" }                         an argument list
 ---   { command = { … }, input =, env =, secrets =, share = }  fields of `node:exec`; see powershell.request
----   { op = "add", address = "10.0.0.9/24", interface = "eth0" }  fields of `address`; a status is op = "present"
+---   { op = "add", address = "10.0.0.9/24", interface = "eth0" }  fields of `address`; for a status, op = "present"
 ---   function(node)                                       may wait. A status returns a state and a detail; the
----                                                        others return as `run` of an action does
+---                                                        other commands return the same as an action's `run`
 ---@alias Command table|function
 
 ---@class ResourceSpec
----@field kind string           "unit"; kind and name are unique in a group
----@field name string           as status and history show it
----@field system? "linux"|"windows"  where it can run; nil: anywhere
----@field thing? string         what the simulator calls it; "service:NAME" if missing
----@field start Command         succeeds if it runs already. It may return at once, or block until the deadline
----@field stop Command          succeeds if it is stopped already. If start, stop or kill prints a status line, that
----                             counts as the first poll
----@field kill? Command         `stop` if missing
+---@field kind string           such as "unit"; kind and name together are unique in a group
+---@field name string           the name shown in status and history
+---@field system? "linux"|"windows"  the required operating system (default: any)
+---@field sim_name? string         the resource's name in the simulator (default: "service:NAME")
+---@field start Command         must succeed if the resource already runs; may block until the deadline
+---@field stop Command          must succeed if the resource is already stopped. A status line that start, stop or kill
+---   prints counts as the first status poll
+---@field kill? Command         stops the resource by force (default: `stop`)
 ---@field status Command        prints a status line (see status_request.lua) and exits with 0
----@field parse? fun(output: string): ResourceStatus?  for a status command that prints something else
----@field explain? Command      prints why a start has failed
----@field start_hook? string    the programs in hooks/NAME.d run before each start, which fails if they do
+---@field parse? fun(output: string): ResourceStatus?  a parser for a status command with another output format
+---@field explain? Command  a command that prints why a start has failed
+---@field start_hook? string    the programs in hooks/NAME.d run before each start, and their failure fails the start
 ---@field before_stop? fun(node: Node)  runs before the stop command, and may wait
 ---@field after_stop? fun(node: Node)   runs when the resource is proven stopped, and may wait
----@field start_timeout? number seconds, only if they are configured; otherwise the status may report them
----@field stop_timeout? number
----@field start_grace? number   seconds after a successful start in which its status may still say stopped or failed
----@field status_is_proof? boolean  "stopped" proves that its whole effect is gone, even if its stop has failed
----@field address? boolean      clients reach the group through it: if it is lost, it is put back without a restart
----@field disk? boolean        a file system or volume: the guardian stops it only when all processes are gone
----@field directory? string     where it mounts a file system
----@field exclusive? boolean    false: it may run on two nodes, and its stop is not awaited (true)
----@field stops_first? boolean  it is stopped before all others, whatever its place in the list
----@field port? integer         a listener on it blocks a start elsewhere; it is probed unless there is a `probe`
----@field expect? string        what the first line from `port` must start with
----@field tripwire? boolean     nobody else restarts it, so the probe of a well-known `port` gets a tripwire
----@field shared_port? boolean  others may listen on `port`
----@field probe? Probe          it is "starting" until this has passed, and "failed" when this fails
----@field probes? table<string, Probe>  several such, by name
----@field check? string         a line for /bin/sh that exits with 0 if the resource does its work: one more probe
----@field checks? table[]|fun(r: Resource, list: Resource[]): table[]  for preflight: what `check` takes. Of those with
----                             the same name the first counts
----@field requires? fun(list: ResourceList): table<string, Probe>  what a node needs for it, as `requires` of a policy
----@field unit? string          the systemd unit that could start it at boot, for preflight
----@field interface? string     of an NLB node, so that another node can stop it
----@field autostart? { command: string[] }  if it has no `unit`: exits with 3 if it starts at boot, and else with 0
+---@field start_timeout? number seconds; set it only if configured, because it overrides a timeout that the status
+---   reports
+---@field stop_timeout? number  seconds; set it only if configured, like start_timeout
+---@field start_grace? number   seconds after a successful start in which the status may still be stopped or failed
+---@field status_is_proof? boolean  the status "stopped" proves that nothing is left, even if the stop command has
+---   failed
+---@field address? boolean      the resource is a client address: if lost, it is restored without a service restart
+---@field disk? boolean         the resource is a file system or volume: the guardian stops it after all processes
+---@field directory? string     the mount point, if the resource mounts a file system
+---@field exclusive? boolean    false: the resource may run on two nodes, and its stop is not awaited (default: true)
+---@field stops_first? boolean  the resource is stopped before all others, regardless of its position in the list
+---@field port? integer         a TCP port, probed unless `probe` is set. A listener on it blocks a start on other nodes
+---@field expect? string        the required prefix of the first line that the service sends on `port`
+---@field tripwire? boolean  keep an idle connection to a well-known `port` to detect a crash at once
+---@field shared_port? boolean  other programs may listen on `port` too
+---@field probe? Probe          the resource is "starting" until this probe has passed, and "failed" when it fails
+---@field probes? table<string, Probe>  like `probe`, but several probes by name
+---@field check? string         a shell command that exits with 0 if the resource works; used as an additional probe
+---@field checks? table[]|fun(r: Resource, list: Resource[]): table[]  preflight checks, as arguments for `check`. Of
+---   several checks with the same name, the first is used
+---@field requires? fun(list: ResourceList): table<string, Probe>  the resource's requirements, as in a policy
+---@field unit? string          the systemd unit that could start the resource at boot, for preflight
+---@field interface? string     the interface of an NLB node, which another node needs to stop it
+---@field autostart? { command: string[] }  without `unit`: exits with 3 if the resource starts at boot, otherwise with
+---   0
 
----@class Resource: ResourceSpec  its commands are tables of the second or third form with an `effect`, or functions
----@field login? { user: string, sudo: boolean }  with which it was started, if that is not today's
+---@class Resource: ResourceSpec  a validated spec, whose commands are request tables with an `effect`, or functions
+---@field login? { user: string, sudo: boolean }  the login that started the resource, if the configured one has changed
 
 local KEYS = {
-    kind = "string", name = "string", system = "string", thing = "string", start = "command", stop = "command",
+    kind = "string", name = "string", system = "string", sim_name = "string", start = "command", stop = "command",
     start_hook = "string",
     kill = "command", status = "command", parse = "function", explain = "command", before_stop = "function",
     after_stop = "function", start_timeout = "number", stop_timeout = "number", address = "boolean",
@@ -78,19 +82,11 @@ local KEYS = {
     requires = "function", disk = "boolean", autostart = "table", interface = "string",
 }
 
--- The fields that every kind accepts from its user.
+-- The options that every kind of resource accepts from a policy.
 local OPTIONS = { "port", "expect", "shared_port", "probe", "probes", "check", "start_timeout", "stop_timeout",
     "start_hook" }
 
-local function copy(fields)
-    local result = {}
-    for key, value in pairs(fields) do
-        result[key] = value
-    end
-    return result
-end
-
-local function list_keys(set)
+local function format_keys(set)
     local names = {}
     for name in pairs(set) do
         names[#names + 1] = name
@@ -98,10 +94,10 @@ local function list_keys(set)
     return table.concat(names, ", ")
 end
 
-local function check_field(spec, key, value)
+local function check_resource_field(spec, key, value)
     local wanted = KEYS[key]
     if not wanted then
-        error(("resource %s has no key '%s'; there are: %s"):format(spec.name, key, list_keys(KEYS)), 0)
+        error(("resource %s has no key '%s'; there are: %s"):format(spec.name, key, format_keys(KEYS)), 0)
     elseif wanted == "command" then
         if type(value) ~= "function" and not (type(value) == "table" and (value[1] or value.command or value.op)) then
             error(('resource %s: %s must be a command, such as { "program", "argument" }'):format(spec.name, key), 0)
@@ -111,22 +107,22 @@ local function check_field(spec, key, value)
     end
 end
 
-local function normalize(command, effect)
+local function normalize_command(command, effect)
     if type(command) ~= "table" then
         return command
     end
-    command = command[1] and { command = command } or copy(command)
+    command = command[1] and { command = command } or tables.merge({}, command)
     command.effect = command.effect or effect
     return command
 end
 
---- Make a resource.
+--- Creates a resource from its start, stop and status commands. Raises an error for a missing, unknown or wrong field.
 ---@param spec ResourceSpec
----@param options? table  the user's: port, expect, shared_port, probe, probes, check, start_hook, start_timeout and
----  stop_timeout replace those of `spec`
+---@param options? table  the user's options: port, expect, shared_port, probe, probes, check, start_hook, start_timeout
+---   and stop_timeout override those of `spec`
 ---@return Resource
 function resource.new(spec, options)
-    local r = copy(spec)
+    local r = tables.merge({}, spec)
     for _, key in ipairs(OPTIONS) do
         if options and options[key] ~= nil then
             r[key] = options[key]
@@ -138,18 +134,36 @@ function resource.new(spec, options)
         end
     end
     for key, value in pairs(r) do
-        check_field(r, key, value)
+        check_resource_field(r, key, value)
     end
-    r.thing, r.exclusive = r.thing or "service:" .. r.name, r.exclusive ~= false
-    r.start, r.stop = normalize(r.start, r.thing .. ".start"), normalize(r.stop, r.thing .. ".stop")
-    r.kill = normalize(r.kill, r.thing .. ".kill") or r.stop
-    r.status, r.explain = normalize(r.status), normalize(r.explain)
+    r.sim_name, r.exclusive = r.sim_name or "service:" .. r.name, r.exclusive ~= false
+    r.start = normalize_command(r.start, r.sim_name .. ".start")
+    r.stop = normalize_command(r.stop, r.sim_name .. ".stop")
+    r.kill = normalize_command(r.kill, r.sim_name .. ".kill") or r.stop
+    r.status, r.explain = normalize_command(r.status), normalize_command(r.explain)
     return setmetatable(r, Resource)
 end
 
---- Was `value` made by resource.new?
+--- Raises an error unless `options` is a table with only known keys, so that a misspelt key is not ignored.
+---@param what string  the function that takes the options
+---@param options any
+---@param keys string  the known keys, separated by ", "; "…" stands for the options of resource.new
+function resource.check_keys(what, options, keys)
+    keys = keys:gsub("…", table.concat(OPTIONS, ", "))
+    if type(options) ~= "table" then
+        error(("%s takes a table, not a %s; write %s { key = value }"):format(what, type(options), what), 0)
+    end
+    for key in pairs(options) do
+        if type(key) == "string" and not (", " .. keys .. ","):find(", " .. key .. ",", 1, true) then
+            error(("%s has no key '%s'; there are: %s"):format(what, key, keys), 0)
+        end
+    end
+end
+
+--- Returns true if the value was created by resource.new.
+---@param value any
 ---@return boolean
-function resource.is(value)
+function resource.is_resource(value)
     return getmetatable(value) == Resource
 end
 
@@ -163,33 +177,33 @@ local CONVERT = {
     boolean = function(text) return ({ ["true"] = true, ["false"] = false })[text] end,
 }
 
---- Read the attributes of an element of <resources>, for a kind's `from_xml`. A "-" in a name becomes "_".
---- The options of resource.new are accepted besides `types`; any other attribute is an error.
+--- Reads the attributes of a child of <resources>, for a kind's `from_xml`. A "-" in a name becomes "_". Raises an
+--- error for a missing or invalid attribute, or one that is neither in `types` nor an option of resource.new.
 ---@param element { tag: string, attributes: table<string, string>, where: string }
----@param types table<string, string>  "string", "number", "integer" or "boolean"; with "!" after it, it is required
----@param common? table<string, string>  accepted instead of the options of resource.new
+---@param types table<string, string>  by attribute: "string", "number", "integer" or "boolean"; append "!" if required
+---@param common? table<string, string>  attributes to accept instead of the options of resource.new
 ---@return table options
 function resource.read_attributes(element, types, common)
-    local function fail(text, ...)
+    local function raise_error(text, ...)
         error(("%s: <%s>: %s"):format(element.where, element.tag, text:format(...)), 0)
     end
-    local known, options = copy(common or COMMON_ATTRIBUTES), {}
+    local known, options = tables.merge({}, common or COMMON_ATTRIBUTES), {}
     for key, wanted in pairs(types) do
         known[key] = wanted:match "%l+"
     end
     for name, text in pairs(element.attributes) do
         local key = name:gsub("%-", "_")
         if not known[key] or name:find "_" then
-            fail("there is no attribute %s; there are: %s", name, (list_keys(known):gsub("_", "-")))
+            raise_error("there is no attribute %s; there are: %s", name, (format_keys(known):gsub("_", "-")))
         end
         options[key] = CONVERT[known[key]](text)
         if options[key] == nil then
-            fail("%s=%q is not a valid %s", name, text, known[key])
+            raise_error("%s=%q is not a valid %s", name, text, known[key])
         end
     end
     for key, wanted in pairs(types) do
         if wanted:find "!" and options[key] == nil then
-            fail("the attribute %s is missing", (key:gsub("_", "-")))
+            raise_error("the attribute %s is missing", (key:gsub("_", "-")))
         end
     end
     return options
@@ -197,8 +211,8 @@ end
 
 -- Status ------------------------------------------------------------------------------------------------------
 
-local function send(r, verb, node, timeout)
-    local fields = copy(r[verb])
+local function send_command(r, verb, node, timeout)
+    local fields = tables.merge({}, r[verb])
     fields.timeout, fields.login = timeout, r.login
     if fields.op then
         fields.node = node
@@ -214,10 +228,10 @@ local function parse_status(r, node, text)
     elseif status and status.crashed and node.owns_group and not node.clear then
         status.state, status.is_certain = "failed", status.state ~= "unknown"
     end
-    return status or { state = "unknown", detail = "its status command has failed: " .. text:gsub("\n", "; ") }
+    return status or { state = "unknown", detail = "the status command has failed: " .. text:gsub("\n", "; ") }
 end
 
--- A status that can't be a part of the batch. Returns nil and why if the node does not answer.
+-- Checks a resource whose status needs a request of its own. Returns nil and why if the node does not answer.
 local function request_single_status(r, node)
     if type(r.status) == "function" then
         local state, detail = r.status(node)
@@ -227,9 +241,9 @@ local function request_single_status(r, node)
         return type(state) == "string" and status_request.parse_line(("%s: %s"):format(state, detail or ""))
             or error(("the status of %s returned %s, which is not a state"):format(r.name, tostring(state)), 0)
     end
-    local result = send(r, "status", node, resource.status_timeout)
+    local result = send_command(r, "status", node, resource.status_timeout)
     if result.unknown then
-        return nil, remote.complaint(result)
+        return nil, remote.format_error(result)
     end
     if result.failed and (result.out or ""):find "^no interface" then
         return { state = "stopped", unready = true, detail = "there is no interface " .. r.status.interface }
@@ -237,14 +251,15 @@ local function request_single_status(r, node)
     return { state = result.ok and "running" or "stopped", detail = result.ok and "up" or "not there" }
 end
 
-local function report_presence(on_found, status)
+local function call_back_unless_stopped(on_found, status)
     if on_found and status and status.state ~= "stopped" and status.state ~= "unknown" and not status.unstarted then
         on_found()
     end
 end
 
--- A resource may be unable to check itself without its files, which an earlier resource would bring.
-local function judge_unstarted(statuses, i)
+-- Treats a failed status check of a never started resource as "stopped" if an earlier resource, which may provide its
+-- files, is stopped.
+local function infer_stopped_if_never_started(statuses, i)
     local status = statuses[i]
     status.unstarted = nil
     for earlier = 1, i - 1 do
@@ -258,17 +273,17 @@ end
 
 ---@alias NodeStatus { [integer]: ResourceStatus, ports: table, boot: string?, shutdown: boolean?, grant: integer? }
 
---- Make a function that checks these resources, and who listens on these ports, with one request.
---- That function waits, and returns nil and why if the node does not answer. `reuse_since`: see status_cache.new.
---- It calls `on_found` as soon as an answer shows an exclusive resource or a listener.
----@param list Resource[]  all with the same `login`
----@param ports? integer[]  with this list, which may be empty, the request also asks for the boot of the node
+--- Returns a function that checks these resources, and the listeners on these ports, with one request. The function
+--- waits, and returns nil and why if the node does not answer. It calls `on_found` as soon as a response shows an
+--- exclusive resource or a listener. For `reuse_since`, see status_cache.make_caching_requester.
+---@param list Resource[]  resources with the same `login`
+---@param ports? integer[]  if given, even if empty, the request also gets the node's boot ID
 ---@return fun(node: Node, reuse_since: number?, on_found: function?): NodeStatus?, string?
-function resource.status_checker(list, ports)
+function resource.make_status_checker(list, ports)
     local items, item_of, addresses, is_watched = {}, {}, {}, {}
     for i, r in ipairs(list) do
         if type(r.status) == "table" and r.status.command then
-            items[#items + 1] = { command = r.status.command, share = r.status.share, thing = r.thing }
+            items[#items + 1] = { command = r.status.command, share = r.status.share, sim_name = r.sim_name }
             item_of[i] = #items
         elseif type(r.status) == "table" and r.status.address and r.status.interface then
             addresses[#addresses + 1], is_watched[i] = r.status, true
@@ -279,14 +294,14 @@ function resource.status_checker(list, ports)
         items[#items + 1] = { port = port }
     end
     items[#items + 1] = ports and #items > 0 and { node = true } or nil
-    local request_batch = status_cache.new(items, list[1].login, addresses)
+    local request_batch = status_cache.make_caching_requester(items, list[1].login, addresses)
     return function(node, reuse_since, on_found)
         local statuses, answer = { ports = {} }, nil
         if #items > 0 then
             local result
             answer, result = request_batch(node, resource.status_timeout, reuse_since)
             if not answer then
-                return nil, remote.complaint(result)
+                return nil, remote.format_error(result)
             end
             statuses.requested_at = answer.requested_at
         end
@@ -295,7 +310,7 @@ function resource.status_checker(list, ports)
             if items[i].port then
                 statuses.ports[items[i].port] = status
                     or { state = "unknown", detail = (answer[i] or "no output"):match "[^\n]*" }
-                report_presence(on_found, statuses.ports[items[i].port])
+                call_back_unless_stopped(on_found, statuses.ports[items[i].port])
             elseif status and status.state ~= "unknown" then
                 statuses.boot, statuses.shutdown = status.detail, status.state == "stopped"
                 statuses.grant = status.grant
@@ -305,38 +320,38 @@ function resource.status_checker(list, ports)
         end
         for i, r in ipairs(list) do
             statuses[i] = item_of[i] and parse_status(r, node, answer[item_of[i]] or "no output")
-            report_presence(r.exclusive and on_found, statuses[i])
+            call_back_unless_stopped(r.exclusive and on_found, statuses[i])
         end
         for i, r in ipairs(list) do
             local why
             if is_watched[i] and answer and node.transport == "ssh" then
-                if not answer[r] then -- It is kept with the answer, and repeated with it.
+                if not answer[r] then -- Cache the IP address's status with the node's combined status response.
                     answer[r], why = request_single_status(r, node)
                 end
-                statuses[i] = answer[r] and copy(answer[r])
+                statuses[i] = answer[r] and tables.merge({}, answer[r])
             elseif not item_of[i] then
                 statuses[i], why = request_single_status(r, node)
             end
             if not statuses[i] then
                 return nil, why
             elseif statuses[i].unstarted then
-                judge_unstarted(statuses, i)
+                infer_stopped_if_never_started(statuses, i)
             end
-            report_presence(r.exclusive and on_found, statuses[i])
+            call_back_unless_stopped(r.exclusive and on_found, statuses[i])
         end
         return statuses
     end
 end
 
-local checkers = {} -- by resource
+local checkers = {} -- status checker functions, by resource
 
 local function request_status(r, node)
-    checkers[r] = checkers[r] or resource.status_checker { r }
+    checkers[r] = checkers[r] or resource.make_status_checker { r }
     local statuses, why = checkers[r](node)
     return statuses and statuses[1], why
 end
 
---- Check one resource. Its probes are not considered. Waits.
+--- Returns the state of one resource on a node, without regard to its probes. Waits.
 ---@param r Resource
 ---@param node Node
 ---@return string? state  nil: the node does not answer
@@ -346,56 +361,58 @@ function resource.status(r, node)
     return status and status.state, status and status.detail or why
 end
 
---- Does the resource run? For checks and fences, which need a yes or a no. Waits.
+--- Returns whether the resource is running or stopped, for checks and fences. Waits.
 ---@param r Resource
 ---@param node Node
----@return boolean? runs  nil: it is neither running nor stopped, or the node does not answer
+---@return boolean? running  nil: the resource is in another state, or the node does not answer
 ---@return string detail
-function resource.runs(r, node)
+function resource.is_running(r, node)
     local state, detail = resource.status(r, node)
     if state == "running" or state == "stopped" then
         return state == "running", ("%s is %s"):format(r.name, state)
     elseif state == nil or state == "unknown" then
-        return nil, "can't say: " .. detail
+        return nil, "can't get the status: " .. detail
     end
     return nil, ("%s is %s: %s"):format(r.name, state, detail)
 end
 
 -- Start, stop and kill ----------------------------------------------------------------------------------------
 
---- The host sets this: it tells what a task waits for, as a part of "timed out after …".
-resource.note = function(_) end
+--- Records what the current task is waiting for, for the message "timed out after …". The policy host sets this.
+---@type fun(text: string)
+resource.set_wait_reason = function(_) end
 
---- A node terminates a command shortly before its deadline. Then this waits for the deadline of the caller, so that the
---- step ends as timed out and not as unanswered.
----@param result Result  of a command that had all the time of its step
----@param timeout number
----@return Result
+--- Sleeps until the caller's deadline if the node has terminated the command, which it does shortly before the timeout.
+--- The step then ends as timed out, not as unanswered.
+---@param result Result  the result of a command whose timeout was that of its whole step
+---@param timeout number  seconds
+---@return Result result  the argument `result`, unchanged
 function resource.await_timeout(result, timeout)
     if result.terminated then
-        resource.note(result.detail:match "^timed out[^:]*: (.*)" or result.detail)
+        resource.set_wait_reason(result.detail:match "^timed out[^:]*: (.*)" or result.detail)
         sleep(timeout)
     end
     return result
 end
 
--- Returns whether the command succeeded (nil: the node does not answer), why not, and the status that it printed.
+-- Runs a resource's command. Returns success (nil: the node does not answer), the error, and any status that it
+-- printed.
 local function run_command(r, verb, node, timeout)
     local command = r[verb]
     if type(command) == "function" then
         local done, why = command(node)
         if type(done) == "table" then
-            return remote.done(resource.await_timeout(done, timeout))
+            return remote.to_outcome(resource.await_timeout(done, timeout))
         end
         return done or done == nil and why == nil or done, why
     end
-    local result = resource.await_timeout(send(r, verb, node, timeout), timeout)
-    local done, why = remote.done(result)
+    local result = resource.await_timeout(send_command(r, verb, node, timeout), timeout)
+    local done, why = remote.to_outcome(result)
     return done, why, done and not command.op and status_request.parse_line(result.out) or nil
 end
 
--- Polls until `judge` returns true or false for a status. Returns nil if the node has stopped answering.
-local function poll(r, node, status, judge)
+-- Polls the status until `evaluate` returns true or false for it. Returns nil if the node has stopped answering.
+local function poll_status(r, node, status, evaluate)
     local began = now()
     local answered, why = began, nil
     while true do
@@ -404,11 +421,11 @@ local function poll(r, node, status, judge)
         end
         if status then
             answered = now()
-            local done, detail = judge(status)
+            local done, detail = evaluate(status)
             if done ~= nil then
                 return done, detail
             end
-            resource.note(detail or ("%s is %s: %s"):format(r.name, status.state, status.detail))
+            resource.set_wait_reason(detail or ("%s is %s: %s"):format(r.name, status.state, status.detail))
         elseif now() - answered >= resource.status_timeout then
             return nil, why
         end
@@ -417,13 +434,13 @@ local function poll(r, node, status, judge)
     end
 end
 
-local function explain_failure(r, node, otherwise)
-    local result = r.explain and send(r, "explain", node, 3)
+local function explain_start_failure(r, node, otherwise)
+    local result = r.explain and send_command(r, "explain", node, 3)
     local text = result and result.ok and result.out:match "^%s*(.-)%s*$":gsub("%s*\n%s*", " | ")
     return text and text ~= "" and text or otherwise
 end
 
-local function with_timeout(timeout, operation, ...)
+local function call_with_timeout(timeout, operation, ...)
     local outcome = deadline(timeout, function(...) return { operation(...) } end, ...)
     if not outcome then
         return false, ("timed out after %g s"):format(timeout)
@@ -431,17 +448,17 @@ local function with_timeout(timeout, operation, ...)
     return outcome[1], outcome[2]
 end
 
---- Send the start, then poll until the resource runs or has failed. Waits.
+--- Runs the start command, then polls until the resource is running or has failed. Waits.
 ---@param r Resource
 ---@param node Node
----@param timeout? number  seconds, if the caller enforces them; otherwise the resource's timeout applies
----@param is_ready? fun(): boolean?, string?  asked while it runs; the polling goes on as long as this returns nil
+---@param timeout? number  seconds, enforced by the caller (default: this function enforces the resource's timeout)
+---@param is_ready? fun(): boolean?, string?  called once the resource runs; polling continues while it returns nil
 ---@return boolean? done  nil: the node does not answer
 ---@return string? why
 function resource.start(r, node, timeout, is_ready)
     if not timeout then
         timeout = r.start_timeout or resource.DEFAULT_TIMEOUT
-        return with_timeout(timeout, resource.start, r, node, timeout, is_ready)
+        return call_with_timeout(timeout, resource.start, r, node, timeout, is_ready)
     end
     local hooks = r.start_hook and hook(r.start_hook).run(node)
     if hooks and not hooks.ok then
@@ -452,7 +469,7 @@ function resource.start(r, node, timeout, is_ready)
         return nil, why
     end
     local grace_until = now() + (r.start_grace or 0)
-    return poll(r, node, first, function(status)
+    return poll_status(r, node, first, function(status)
         if status.state == "running" then
             grace_until = -math.huge
             if is_ready then
@@ -460,23 +477,23 @@ function resource.start(r, node, timeout, is_ready)
             end
             return true, r.name .. " is running"
         elseif not sent or (status.state == "failed" or status.state == "stopped") and now() >= grace_until then
-            return false, explain_failure(r, node,
-                why or ("%s is %s after its start: %s"):format(r.name, status.state, status.detail))
+            return false, explain_start_failure(r, node,
+                why or ("%s is %s after Baton started it: %s"):format(r.name, status.state, status.detail))
         end
     end)
 end
 
-local function stop_by(verb, r, node, timeout)
+local function stop_or_kill(verb, r, node, timeout)
     local sent, why, first = run_command(r, verb, node, timeout)
     if sent == nil or not r.exclusive then
         return sent, why
     end
     local last_state
-    local done, detail = poll(r, node, first, function(status)
+    local done, detail = poll_status(r, node, first, function(status)
         local state = status.state
         if state == "stopped" and (sent or r.status_is_proof) then
             return true, r.name .. " is stopped"
-        elseif last_state == "starting" and state == "running" then -- Windows refuses to stop what is starting.
+        elseif last_state == "starting" and state == "running" then -- Windows can't stop a starting service.
             sent, why = run_command(r, verb, node, timeout)
         elseif not sent and state ~= "stopping" and state ~= "starting" then
             return false, why or ("%s %s has failed"):format(verb, r.name)
@@ -489,34 +506,34 @@ local function stop_by(verb, r, node, timeout)
     return done, detail
 end
 
---- Send the stop, whatever the resource's state, then poll until it is proven stopped. Waits.
+--- Runs the stop command regardless of the resource's state, then polls until the resource is proven stopped. Waits.
 ---@param r Resource
 ---@param node Node
----@param timeout? number  as of resource.start
+---@param timeout? number  seconds, as for resource.start
 ---@return boolean? done  nil: the node does not answer
 ---@return string? why
 function resource.stop(r, node, timeout)
     if not timeout then
         timeout = r.stop_timeout or resource.DEFAULT_TIMEOUT
-        return with_timeout(timeout, resource.stop, r, node, timeout)
+        return call_with_timeout(timeout, resource.stop, r, node, timeout)
     end
     if r.before_stop then
         r.before_stop(node)
     end
-    return stop_by("stop", r, node, timeout)
+    return stop_or_kill("stop", r, node, timeout)
 end
 
---- As resource.stop, by force.
+--- Runs the kill command, then polls until the resource is proven stopped. Waits.
 ---@param r Resource
 ---@param node Node
----@param timeout? number  as of resource.start; 10 s otherwise
----@return boolean? done
+---@param timeout? number  seconds, enforced by the caller (default: this function enforces 10 s)
+---@return boolean? done  nil: the node does not answer
 ---@return string? why
 function resource.kill(r, node, timeout)
     if not timeout then
-        return with_timeout(10, resource.kill, r, node, 10)
+        return call_with_timeout(10, resource.kill, r, node, 10)
     end
-    return stop_by("kill", r, node, timeout)
+    return stop_or_kill("kill", r, node, timeout)
 end
 
 return resource

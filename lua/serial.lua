@@ -1,11 +1,11 @@
---- Plain Lua values as text, and back. What occurs twice is written once, also each paragraph of a script.
---
--- The text is a list of items "TAG LENGTH:BODY" without the blank. The last item is the value. The body of a table
--- (t) and of a concatenation (c) is a list of the numbers of earlier items.
+--- Serializes plain Lua values. A repeated value, or a repeated paragraph of a script, is written only once.
+---
+--- The text is a list of items "TAG LENGTH:BODY", without the blank. The last item is the root value. The body of a
+--- table (t) or of a concatenation (c) is a list of the numbers of earlier items.
 
 local serial = {}
 
---- What a function becomes.
+--- The placeholder that is encoded instead of a function.
 serial.FUNCTION = "\1function"
 
 local function split_paragraphs(text)
@@ -17,12 +17,12 @@ local function split_paragraphs(text)
     return parts
 end
 
---- Encode a value without cycles.
----@param root any
+--- Encodes a value as text.
+---@param root any  must not contain cycles
 ---@return string
 function serial.encode(root)
     local items, numbers = {}, {}
-    local function add(value)
+    local function encode_value(value)
         value = type(value) == "function" and serial.FUNCTION or type(value) == "userdata" and tostring(value) or value
         if numbers[value] then
             return numbers[value]
@@ -38,22 +38,22 @@ function serial.encode(root)
         end
         local is_list = tag == "t" or tag == "c"
         for i = 1, is_list and #parts or 0 do
-            parts[i] = add(parts[i])
+            parts[i] = encode_value(parts[i])
         end
         local body = is_list and table.concat(parts, " ") or tostring(value)
         items[#items + 1] = tag .. #body .. ":" .. body
         numbers[value] = #items
         return #items
     end
-    add(root)
+    encode_value(root)
     return table.concat(items)
 end
 
-local function read_list(body, values)
+local function resolve_item_references(body, values)
     local list = {}
     for number in body:gmatch "%d+" do
         local value = values[tonumber(number)]
-        assert(value ~= nil, "an item is missing")
+        assert(value ~= nil, "a serialized item is missing")
         list[#list + 1] = value
     end
     return list
@@ -61,11 +61,11 @@ end
 
 local READERS = {
     s = function(body) return body end,
-    n = function(body) return (assert(tonumber(body), "a number is damaged")) end,
+    n = function(body) return (assert(tonumber(body), "a serialized number is damaged")) end,
     b = function(body) return body == "true" end,
-    c = function(body, values) return table.concat(read_list(body, values)) end,
+    c = function(body, values) return table.concat(resolve_item_references(body, values)) end,
     t = function(body, values)
-        local list, fields = read_list(body, values), {}
+        local list, fields = resolve_item_references(body, values), {}
         for i = 1, #list, 2 do
             fields[list[i]] = list[i + 1]
         end
@@ -73,24 +73,24 @@ local READERS = {
     end,
 }
 
---- Decode what serial.encode has made. Raises an error for any other text.
+--- Decodes the output of serial.encode. Raises an error for any other text.
 ---@param text string
 ---@return any
 function serial.decode(text)
     local values, at = {}, 1
     while at <= #text do
         local tag, length, from = text:match("^(%l)(%d+):()", at)
-        at = assert(READERS[tag], "an item is damaged") and from + tonumber(length)
-        assert(at <= #text + 1, "the end is missing")
+        at = assert(READERS[tag], "a serialized item is damaged") and from + tonumber(length)
+        assert(at <= #text + 1, "the serialized text is truncated")
         values[#values + 1] = READERS[tag](text:sub(from, at - 1), values)
     end
     return values[#values]
 end
 
---- Would the two values be equal after encoding and decoding?
+--- Returns true if the two values would be equal after encoding and decoding.
 ---@param a any
 ---@param b any
----@param ignored table<string, true>  keys whose values do not count, at any depth
+---@param ignored table<string, true>  keys whose values are not compared, at any depth
 ---@return boolean
 function serial.equal(a, b, ignored)
     if type(a) ~= "table" or type(b) ~= "table" then

@@ -1,39 +1,41 @@
---- The start record: the commands and the user of all that may run on a node, the probes that have passed, the
---- requirements that have failed on all nodes, the leases of self-fencing, the nodes to switch on again, and the
---- current copies of replicated disks.
---
--- The controller keeps it in the journal, and hands it to the next policy after a reload or a restart. Today's
--- resources are recorded for all nodes before the first start, so that a move has nothing to write. A node whose
--- recorded resources differ from today's gets an OldResources, until they are proven stopped there.
+--- The start record: the policy's persistent state. It holds the commands and user of everything that may run on a
+--- node, the probes that have passed, the requirements that have failed on all nodes, the self-fencing leases, the
+--- nodes to power on again, and the current copies of replicated disks.
+---
+--- The controller keeps the record in the journal, and passes it to the next policy after a reload or a restart. The
+--- configured resources are recorded for all nodes before the first start, so that a move has nothing to write. A node
+--- whose recorded resources differ from the configured ones gets an OldResources until they are proven stopped.
 
 local old_resources = require "old_resources"
 local serial        = require "serial"
+local tables        = require "tables"
 
 local start_record = {}
 
 local VERSION = 1
 
--- The fields that say which instance of a resource is meant. Timeouts, probes and checks are always today's.
-local RECORDED = { "kind", "name", "thing", "start", "stop", "kill", "status", "parse", "address", "exclusive",
+-- The fields that identify an instance of a resource. Timeouts, probes and checks are never recorded.
+local RECORDED = { "kind", "name", "sim_name", "start", "stop", "kill", "status", "parse", "address", "exclusive",
     "stops_first", "start_grace", "status_is_proof", "unit", "disk" }
 
--- The fields of a probe that do not change what it asks.
+-- The scheduling fields of a probe, which are left out of its hash.
 local SCHEDULE = { every = true, fall = true, rise = true, on = true, tripwire = true }
 
 ---@class StartRecord
----@field old table<Node, OldResources>  only the nodes that differ from today's configuration
+---@field old table<Node, OldResources>  only for nodes whose resources differ from the current configuration
 ---@field passed table<string, integer>  the hash of each probe that has passed on some node
----@field recovery_ends table<string, number>  by requirement, as of now(); math.huge while it fails on all nodes
----@field outages table<string, integer|true>  the same as it is saved: a wall time, or true
----@field inherited table<string, number>  `recovery_ends` as the previous policy has left it
----@field leases table<string, Lease>  by node
----@field power table<string, PowerRecord>  by node
----@field share_boots table<string, string>  by node, the last boot in which the file server let it in
----@field only_copy table<string, string>  by replicated disk, the node that has written without the other one
+---@field recovery_ends table<string, number>  by requirement: when its outage recovery ends; math.huge in an outage
+---@field outages table<string, integer|true>  `recovery_ends` in its saved form: a wall time, or true for math.huge
+---@field inherited table<string, number>  the end times of outage recovery, as saved before the reload or restart
+---@field leases table<string, Lease>  the self-fencing leases, by node name
+---@field power table<string, PowerRecord>  the power-on state, by node name
+---@field share_boots table<string, string>  by node name: the last boot ID with which the node had access to the share
+---@field only_copy table<string, string>  by replicated disk: the node that has written while the other was
+---   disconnected
 local Record = {}
 Record.__index = Record
 
-local function describe_today(list, host)
+local function snapshot_configured_resources(list, host)
     local today = { users = {} }
     for i, r in ipairs(list) do
         today[i] = { share = not r.address and group.share or nil, sudo = param.sudo and true or false,
@@ -48,7 +50,7 @@ local function describe_today(list, host)
     return today
 end
 
-local function list_entries(definitions, node)
+local function list_node_resource_entries(definitions, node)
     local entries = {}
     for i, definition in ipairs(definitions) do
         entries[i] = { definition = definition, user = definitions.users[node.name] }
@@ -56,17 +58,17 @@ local function list_entries(definitions, node)
     return entries
 end
 
-local function decode(text)
+local function decode_record(text)
     local ok, saved = pcall(function() return serial.decode(assert(from_base64(text))) end)
     if not ok or type(saved) ~= "table" or saved.version ~= VERSION then
-        error("the record of what was started is damaged, or of another version: see CHANGING RESOURCES in batond(8)",
-            0)
+        error("the saved list of started resources is damaged, or of another version: "
+            .. "see CHANGING RESOURCES in baton-upgrade(7)", 0)
     end
     return saved
 end
 
--- The code of a function can't be compared, so any change of the policy or of its settings counts as one of it.
-function Record:hash_probe(name)
+-- Returns a hash of a probe's definition. Functions can't be compared, so they hash as the whole policy and settings.
+function Record:hash_probe_definition(name)
     local p, fields = self.list.probes[name], {}
     for key, value in pairs(p) do
         if type(value) == "function" then
@@ -78,13 +80,10 @@ function Record:hash_probe(name)
     return self.host.hash(serial.encode { fields, p.via == "floating" and group.floating })
 end
 
--- A node that the record does not know may be a renamed one. So it gets a copy of the entries of a node that is gone,
--- if possible of one whose entries have not ended.
-local function inherit_entries(saved)
-    local is_listed, best, fewest = {}, nil, math.huge
-    for _, node in ipairs(group.nodes) do
-        is_listed[node.name] = true
-    end
+-- Returns the recorded resources for an unknown node, which may have been renamed: a copy of those of a removed node,
+-- preferably of one whose resources may still run.
+local function inherit_renamed_node_entries(saved)
+    local is_listed, best, fewest = tables.to_set(tables.list_field(group.nodes, "name")), nil, math.huge
     for name, entries in pairs(saved.nodes) do
         local ended = 0
         for _, entry in ipairs(entries or {}) do
@@ -97,8 +96,8 @@ local function inherit_entries(saved)
     return best and serial.decode(serial.encode(best))
 end
 
--- If a node is gone and exactly one is new, it was renamed.
-local function find_new_name(saved, name)
+-- Returns the current name of a recorded node. If the node is gone and exactly one node is new, it was renamed.
+local function find_node_name_after_rename(saved, name)
     local new = {}
     for _, node in ipairs(group.nodes) do
         if node.name == name then
@@ -112,7 +111,7 @@ end
 function Record:restore(saved)
     self.is_restored = true
     for disk, name in pairs(saved.only_copy or {}) do
-        self.only_copy[disk] = find_new_name(saved, name)
+        self.only_copy[disk] = find_node_name_after_rename(saved, name)
     end
     for name, ends in pairs(saved.outages) do
         if self.list.probes[name] then
@@ -121,7 +120,7 @@ function Record:restore(saved)
         end
     end
     for name, hash in pairs(saved.passed) do
-        self.passed[name] = self.list.probes[name] and self:hash_probe(name) == hash and hash or nil
+        self.passed[name] = self.list.probes[name] and self:hash_probe_definition(name) == hash and hash or nil
         self.changed[name] = not self.passed[name]
     end
     local is_unchanged = serial.equal(saved.today, self.today, {})
@@ -133,31 +132,33 @@ function Record:restore(saved)
             self.leases[node.name], lease.is_armed = lease, lease.is_armed and self.list.self_fence ~= nil
         end
         if node.transport ~= "peer" and not (is_unchanged and saved.nodes[node.name] == false) then
-            local entries = saved.nodes[node.name] or saved.nodes[node.name] == nil and inherit_entries(saved)
-                or list_entries(saved.today, node)
-            self.old[node] = old_resources.new(self, node, entries, list_entries(self.today, node))
+            local entries = saved.nodes[node.name]
+                or saved.nodes[node.name] == nil and inherit_renamed_node_entries(saved)
+                or list_node_resource_entries(saved.today, node)
+            self.old[node] = old_resources.new(self, node, entries, list_node_resource_entries(self.today, node))
         end
     end
 end
 
---- Read what the previous policy has left, and record today's resources. Not while the policy is loaded.
+--- Loads the previous policy's record, and records the current resources. Raises an error if the record is damaged. Not
+--- available during policy loading.
 ---@param list ResourceList
 ---@param host table  the functions of core/engine/policy/start_record.c, and `digest`
 ---@return StartRecord
 function start_record.open(list, host)
     host.extend_time_budget()
-    local self = setmetatable({ list = list, host = host, today = describe_today(list, host), old = {}, passed = {},
-        changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {}, power = {},
+    local self = setmetatable({ list = list, host = host, today = snapshot_configured_resources(list, host), old = {},
+        passed = {}, changed = {}, recovery_ends = {}, outages = {}, inherited = {}, leases = {}, power = {},
         share_boots = {}, only_copy = {} }, Record)
     local text = host.read_start_record()
     if text then
-        self:restore(decode(text))
+        self:restore(decode_record(text))
     end
     self:save()
     return self
 end
 
---- Hand the record to the controller, which writes it if it has changed.
+--- Passes the policy's persistent state to the controller, which writes it to the journal if it has changed.
 function Record:save()
     local nodes = {}
     self.host.extend_time_budget()
@@ -169,7 +170,7 @@ function Record:save()
         leases = self.leases, power = self.power, share_boots = self.share_boots, only_copy = self.only_copy }))
 end
 
---- Wait until the journal has all resources that a start may use. Usually it has had them for a long time.
+--- Waits until the policy's persistent state is durable in the journal, which it usually is already.
 function Record:await_durable()
     while not self.is_durable and not self.host.is_start_record_durable() do
         self.host.note "waiting for the journal"
@@ -178,16 +179,16 @@ function Record:await_durable()
     self.is_durable = true
 end
 
---- The node's resources have changed.
+--- Stores the resources of an earlier configuration that may still run on a node.
 ---@param node Node
----@param old? OldResources  nil: they are today's
-function Record:set_old(node, old)
+---@param old? OldResources  nil: the node's resources match the current configuration
+function Record:set_old_resources(node, old)
     self.old[node], self.is_durable, self.list.seen[node].prepared_boot = old, false, nil
     self.host.changed()
     self:save()
 end
 
---- Remember or forget the lease of a node.
+--- Stores or removes the self-fencing lease of a node.
 ---@param node Node
 ---@param lease? Lease
 function Record:set_lease(node, lease)
@@ -195,9 +196,7 @@ function Record:set_lease(node, lease)
     self:save()
 end
 
---- Change fields of a lease.
----@param lease Lease
----@param fields table
+--- Changes fields of a self-fencing lease, and saves it if any differed.
 function Record:change_lease(lease, fields)
     local is_changed = false
     for key, value in pairs(fields) do
@@ -209,57 +208,56 @@ function Record:change_lease(lease, fields)
     end
 end
 
---- Replace what is known about the power of a node.
----@param node Node
----@param power PowerRecord
-function Record:set_power(node, power)
+--- Stores the power-on state of a node.
+function Record:set_power_on_state(node, power)
     self.power[node.name] = power
     self:save()
 end
 
---- Remember the boot in which a node may have written to the share.
+--- Stores the boot ID with which a node may have written to the share.
 ---@param node Node
----@param boot? string  nil: it is not known, and the last one stays
-function Record:set_share_boot(node, boot)
+---@param boot? string  nil: unknown, which keeps the stored ID
+function Record:set_share_access_boot_id(node, boot)
     if boot and boot ~= self.share_boots[node.name] then
         self.share_boots[node.name] = boot
         self:save()
     end
 end
 
---- Remember which node has the only current copy of a replicated disk.
+--- Stores which node has the only current copy of a replicated disk.
 ---@param disk string
 ---@param node_name? string  nil: both copies are current
-function Record:set_only_copy(disk, node_name)
+function Record:set_only_current_replica(disk, node_name)
     if self.only_copy[disk] ~= node_name then
         self.only_copy[disk], self.is_durable = node_name, false
         self:save()
     end
 end
 
---- Is the last result of this probe on the node one of today's probe? Results outlive a reload, and another peer may
---- still have the previous configuration.
+--- Returns true if the probe's last result on the node comes from the probe's current definition. Results survive a
+--- reload, and another peer may still have the previous configuration.
+---@param node Node
+---@param name string  the probe's name
 ---@return boolean
-function Record:is_todays_result(node, name)
+function Record:is_probe_result_current(node, name)
     if node.transport == "peer" then
         return not self.changed[name]
     end
     return not self.is_restored or node[name].seen_for + 0.0005 < now() - self.list.loaded_at
 end
 
---- Remember that a probe has passed.
----@param name string
-function Record:set_passed(name)
+--- Records that a probe has passed.
+function Record:set_probe_passed(name)
     if not self.passed[name] then
-        self.passed[name] = self:hash_probe(name)
+        self.passed[name] = self:hash_probe_definition(name)
         self:save()
     end
 end
 
---- Remember when the recovery from a requirement's failure on all nodes ends.
----@param name string
----@param ends? number  as in `recovery_ends`; nil: it is over
-function Record:set_recovery_end(name, ends)
+--- Records the end of the recovery period after a requirement has failed on all nodes.
+---@param name string  the requirement's name
+---@param ends? number  when the recovery period ends; math.huge during the outage; nil: it has ended
+function Record:set_outage_recovery_end(name, ends)
     if self.recovery_ends[name] ~= ends then
         self.recovery_ends[name] = ends
         self.outages[name] = ends and (ends == math.huge or math.ceil(wall() + ends - now()))

@@ -1,17 +1,17 @@
---- Saves an idle node most of its status checks: a full one costs it tens of milliseconds, mostly in systemd.
---
--- If every resource has answered with "watch=PID" (see status_request.lua), a periodic check asks only for the node's
--- fingerprint (read_fingerprint in node.sh). While that stays the same, the last answer is repeated. The fingerprint
--- misses a job that has neither started a process nor ended a unit yet, so it also changes every five minutes.
--- An answer with "expires" is not repeated beyond that time. The node then checks only the resources that are due.
+--- Caches the status of an idle node. A full status check costs the node tens of milliseconds, mostly in systemd.
+---
+--- If every resource has reported "watch=PID" (see status_request.lua), a periodic check requests only the node's
+--- fingerprint (see node.sh), and reuses the last response while the fingerprint is unchanged. The fingerprint misses a
+--- job that has neither started a process nor ended a unit yet, so it also changes every five minutes. A response with
+--- "expires" is not reused beyond that time; the node then checks only the resources that are due.
 
 local status_request = require "status_request"
 
 local status_cache = {}
 
--- Returns the command and the seconds for which its fingerprint stands for this answer; nil if it can't.
--- A listener matters only beside a stopped resource.
-local function build_command(items, answer, addresses)
+-- Returns a cheap command that detects whether a cached status is outdated, and the seconds for which it may be used;
+-- nil if caching is impossible. Port listeners are included only if a resource is not running.
+local function build_change_detection_command(items, answer, addresses)
     local command, all_run, seconds = { "baton:fingerprint" }, true, math.huge
     for i, item in ipairs(items) do
         if item.command then
@@ -39,21 +39,21 @@ local function build_command(items, answer, addresses)
     return command, seconds
 end
 
---- Make a function that sends the status request for these items to a node, and waits. That function may repeat an
---- answer that was requested after the time `reuse_since`; with any such time, the node may repeat results that have
---- not expired. It returns the lines of each item with `requested_at`, or nil and the result.
----@param items StatusItem[]  the commands come first
----@param login? table  as of status_request.build; an answer with it must not be reused
----@param addresses { address: string, interface: string }[]  over ssh, no answer is repeated if one comes or goes
+--- Returns a function that sends the status request for these items to a node, and waits. The function may return a
+--- cached response that was requested after the time `reuse_since`; if that time is given, the node may also reuse
+--- unexpired results. It returns the lines of each item and `requested_at`, or nil and the failed Result.
+---@param items StatusItem[]  what to check; resources' status commands must come before ports and the node
+---@param login? table  as for status_request.build; a response for another login must not be reused
+---@param addresses { address: string, interface: string }[]  over ssh, a change of these invalidates the cache
 ---@return fun(node: Node, timeout: number, reuse_since: number?): table<integer, string>?, Result?
-function status_cache.new(items, login, addresses)
+function status_cache.make_caching_requester(items, login, addresses)
     local requests, cached = { [true] = {}, [false] = {} }, {}
     return function(node, timeout, reuse_since)
         local last, began, fingerprint = cached[node], now(), nil
         local may_reuse = reuse_since ~= nil
         cached[node] = nil
         if last and reuse_since and reuse_since < math.huge then
-            local result = node:exec { command = last.command, timeout = timeout, asks = "fingerprint" }
+            local result = node:exec { command = last.command, timeout = timeout, query = "fingerprint" }
             if result.unknown then
                 return nil, result
             end
@@ -63,7 +63,7 @@ function status_cache.new(items, login, addresses)
                 cached[node] = last
                 return last.answer
             end
-            -- On the local node a check runs in a transient unit, which itself changes the fingerprint.
+            -- On the local node a status check runs in a transient systemd unit, which itself looks like a change.
             may_reuse = is_same or not fingerprint or node.transport ~= "ssh"
         end
         local built = requests[may_reuse]
@@ -72,9 +72,10 @@ function status_cache.new(items, login, addresses)
         if not result.ok then
             return nil, result
         end
-        local answer = status_request.split(result.out)
+        local answer = status_request.split_output_by_item(result.out)
         answer.requested_at = began
-        local command, seconds = build_command(items, answer, node.transport == "ssh" and addresses or {})
+        local command, seconds = build_change_detection_command(items, answer,
+            node.transport == "ssh" and addresses or {})
         cached[node] = command and { command = command, answer = answer, fingerprint = fingerprint, at = began,
             expires = now() + seconds }
         return answer

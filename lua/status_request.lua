@@ -1,51 +1,52 @@
---- The one request that carries all status checks of a node, and the format of its answer.
---
--- The request has numbered items: status commands, ports, and the node. The answer has lines "N TEXT" for the item N.
--- TEXT is a status line, unless the resource has a parser of its own:
---
---   STATE[ unready][ timed_out][ crashed][ unstarted][ restarts=N][ start_timeout=S][ stop_timeout=S]
---        [ watch=PID]…[ expires=S][ age=S]: detail
---
--- STATE is stopped, starting, running, stopping, failed or unknown. "unready" says that the resource could not be
--- started on this node. A port is "stopped: …", "running: who listens" or "stopping: who has listened, and lives".
--- The node is "running: BOOT", where BOOT identifies its boot, or "stopped: BOOT" if it has stopped all resources by
--- itself while it shuts down. It has the flag "grant=N" while the watcher of self-fencing is armed.
--- "timed_out" says that the resource is there but was too slow to answer: if it has probes, they decide.
--- "crashed" counts as failed on the node where Baton has started it: at once, unless the state is "unknown".
--- "unstarted" is an error of the check of a resource that was neither started nor seen on this node. The resource
--- counts as stopped while an earlier one is.
--- "watch" says that the state lasts until one of these processes ends, or systemd starts or ends any unit.
--- "expires" limits that to S seconds, for a resource that can change in other ways too.
--- "age" says that this is the result of a check that began S seconds ago.
+--- Builds the single request that carries all status checks of a node, and parses the response.
+---
+--- The request has numbered items: status commands, ports, and the node. The response has lines "N TEXT" for item N.
+--- TEXT is a status line, unless the resource has its own parser:
+---
+---   STATE[ unready][ timed_out][ crashed][ unstarted][ restarts=N][ start_timeout=S][ stop_timeout=S]
+---        [ watch=PID]…[ expires=S][ age=S]: detail
+---
+--- STATE is stopped, starting, running, stopping, failed or unknown. A port is "stopped: …", "running: LISTENER", or
+--- "stopping: PROCESS" if a former listener is still alive. The node is "running: BOOT_ID", or "stopped: BOOT_ID" if it
+--- has stopped all resources during a shutdown; it has the flag "grant=N" while the self-fencing watcher is armed.
+---
+---   unready    The resource could not be started on this node.
+---   timed_out  The resource is present but did not respond in time. If it has probes, they decide.
+---   crashed    The resource counts as failed on the node where Baton started it: at once, unless STATE is unknown.
+---   unstarted  The check failed for a resource never started or seen here. It is stopped while an earlier one is.
+---   watch      The state is valid until one of these processes ends, or systemd starts or stops any unit.
+---   expires    Limits `watch` to S seconds, for a resource that can also change otherwise.
+---   age        The result is from a check that began S seconds ago.
 
 local remote   = require "remote"
 local shutdown = require "shutdown"
+local tables   = require "tables"
 
 local status_request = {}
 
 local BATCH = script_file "resource/status.sh"
 local LISTENERS = script_file "linux/listeners.sh"
 
-local COMMAND_SHARE = 0.8 -- of the request's timeout, for a status command of the user
+local COMMAND_FRACTION = 0.8 -- fraction of the request's timeout that a user's status command gets
 
 local STATES = { stopped = true, starting = true, running = true, stopping = true, failed = true, unknown = true }
 
---- What a status check found of one resource.
+--- The result of a status check for one resource.
 ---@class ResourceStatus
 ---@field state "stopped"|"starting"|"running"|"stopping"|"failed"|"unknown"
 ---@field detail string
----@field unready? boolean       it could not be started on this node; `detail` says why
+---@field unready? boolean       the resource could not be started on this node; `detail` has the reason
 ---@field timed_out? boolean
 ---@field crashed? boolean
 ---@field unstarted? boolean
 ---@field age? number
----@field restarts? integer      automatic restarts, as a counter that rises
----@field start_timeout? number  its own, in seconds
+---@field restarts? integer      an increasing counter of automatic restarts
+---@field start_timeout? number  the timeout that the resource itself reports, in seconds
 ---@field stop_timeout? number
 
---- Parse the last line of `text` that is a status line.
+--- Parses the last status line in a command's output.
 ---@param text string
----@return ResourceStatus?
+---@return ResourceStatus? status  nil if the text has no status line
 function status_request.parse_line(text)
     local status
     for state, flags, detail in ("\n" .. text):gmatch "\n(%l+)([^:\n]*): *([^\r\n]*)" do
@@ -62,67 +63,62 @@ function status_request.parse_line(text)
     return status
 end
 
----@alias StatusItem { command: string[], share: boolean?, thing: string }|{ port: integer }|{ node: true }
+---@alias StatusItem { command: string[], share: boolean?, sim_name: string }|{ port: integer }|{ node: true }
 
--- A listener at another address belongs to another group.
-local function listener_command(port, node, ...)
-    local addresses = { node.address }
-    for i, place in ipairs(group.addresses) do
-        addresses[i + 1] = place.ip
-    end
+--- Returns the command that prints a status line for a port of a Linux node: "running" if a process listens on it.
+--- Only the node's and the group's addresses are checked: a listener on another address belongs to another group.
+function status_request.make_listener_command(port, node, ...)
+    local addresses = { node.address, table.unpack(tables.list_field(group.addresses, "ip")) }
     return remote.shell(LISTENERS, port, table.concat(addresses, " "), ...)
 end
 
---- The command that prints a status line for a port of a Linux node: "running" if a process listens on it.
----@type fun(port: integer, node: Node): string[]
-status_request.listener_command = listener_command
-
---- Ask which process listens on a port of a Linux node. That is too slow for each status check. Waits.
+--- Identifies the process that listens on a port of a Linux node. This is too slow for every status check. Waits.
 ---@param port integer
 ---@param node Node
----@return string? process  "pid 4711 (postgres)"
-function status_request.name_listener(port, node)
+---@return string? process  such as "pid 4711 (postgres)"; nil if unknown
+function status_request.find_process_on_port(port, node)
     local result = not remote.is_windows(node)
-        and node:exec { command = listener_command(port, node, "-p", "remember"), timeout = 1 }
+        and node:exec { command = status_request.make_listener_command(port, node, "-p", "remember"), timeout = 1 }
     local status = result and result.ok and status_request.parse_line(result.out)
     return status and status.state == "running" and status.detail or nil
 end
 
-local function build_linux(items, node, sudo, timeout, may_reuse)
-    local script = ("status_timeout=%.2f\n"):format(timeout * COMMAND_SHARE) .. BATCH
-    local words = { "sudo", "-n", "sh", "-c", script, "sh", remote.variable(may_reuse and 1 or 0) }
+local function build_linux_request(items, node, sudo, timeout, may_reuse)
+    local script = ("status_timeout=%.2f\n"):format(timeout * COMMAND_FRACTION) .. BATCH
+    local args = { "sudo", "-n", "sh", "-c", script, "sh", remote.encode_number(may_reuse and 1 or 0) }
     for _, item in ipairs(items) do
-        local command = item.command or item.node and shutdown.status or listener_command(item.port, node)
-        local first = command[1] == "sudo" and command[2] == "-n" and sudo and 3 or 1 -- The batch runs as root.
-        words[#words + 1] = #command - first + 1
-        table.move(command, first, #command, #words + 1, words)
+        local command = item.command or item.node and shutdown.status
+            or status_request.make_listener_command(item.port, node)
+        local first = command[1] == "sudo" and command[2] == "-n" and sudo and 3 or 1 -- Drop sudo: already root.
+        args[#args + 1] = #command - first + 1
+        table.move(command, first, #command, #args + 1, args)
     end
-    return { command = table.move(words, sudo and 1 or 3, #words, 1, {}) }
+    return { command = table.move(args, sudo and 1 or 3, #args, 1, {}) }
 end
 
---- Build the request, for `node:exec`. It can be sent many times.
+--- Builds a reusable status request for `node:exec`.
 ---@param items StatusItem[]
 ---@param node Node
 ---@param timeout number  seconds
----@param login? { user: string, sudo: boolean }  instead of the configured one
----@param may_reuse? boolean  the node may repeat a result that has not expired
+---@param login? { user: string, sudo: boolean }  overrides the configured login
+---@param may_reuse? boolean  the node may report cached results that have not expired
 ---@return table request
 function status_request.build(items, node, timeout, login, may_reuse)
     local request = remote.is_windows(node) and require("windows").status_request(items)
-        or build_linux(items, node, (login or param).sudo, timeout, may_reuse)
+        or build_linux_request(items, node, (login or param).sudo, timeout, may_reuse)
     request.timeout, request.login = timeout, login
-    local things = {}
+    local sim_names = {}
     for i, item in ipairs(items) do
-        things[i] = item.port and "port:" .. item.port or item.node and "node" or item.thing
+        sim_names[i] = item.port and "port:" .. item.port or item.node and "node" or item.sim_name
     end
-    request.asks = "status:" .. table.concat(things, ",")
+    request.query = "status:" .. table.concat(sim_names, ",")
     return request
 end
 
---- Split the answer.
+--- Splits the response to a status request into its items.
 ---@param output string
----@return table<integer, string> answer  the lines of each item
-function status_request.split(output)
+---@return table<integer, string> answer  the lines of each item, by item number
+function status_request.split_output_by_item(output)
     local answer = {}
     for number, text in ("\n" .. output):gmatch "\n(%d+) ([^\r\n]*)" do
         local item = tonumber(number)

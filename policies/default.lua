@@ -1,20 +1,19 @@
---- For: any service that must run on exactly one server. A group without a policy of its own gets this one.
---- It runs what <resources> lists, on a node that has what <require> lists: see baton.xml(5).
+--- For: any service that must run on exactly one server. This is the policy of a group that configures none. It runs
+--- the resources in <resources> on a node that meets the <require> elements; see baton.xml(5).
 ---
---- To change: put <set name="…" value="…"/> into the group's <policy>. The settings and their defaults are
---- in lua/defaults.lua.
+--- To change a setting, put <set name="…" value="…"/> into the group's <policy>; lua/defaults.lua lists the settings.
 ---
---- To try: write a scenario of faults, and play it with `baton simulate`; see baton-policy(7).
+--- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
 local defaults = require "defaults"
 
--- A tag names the module of its kind, so a new kind is one file in the Lua directory.
+-- Resource XML tags whose Lua module has another name. Any other tag loads the module of its own name.
 local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis" }
 
 local function read_resource(element)
     local found, kind = pcall(require, MODULES[element.tag] or element.tag:gsub("%-", "_"))
     if not found or type(kind) ~= "table" or not kind.from_xml then
-        error(("%s: <%s> is not a kind of resource; see baton.xml(5)%s")
+        error(("%s: <%s> is not a kind of resource; see baton-resources(7)%s")
             :format(element.where, element.tag, found and "" or ": " .. kind), 0)
     end
     return kind.from_xml(element)

@@ -1,18 +1,17 @@
---- For: two (or more) Linux servers with Postfix and Dovecot, the mail in one shared Maildir
---- tree (NFS, SMB …), clients on a floating address. Baton logs in by ssh as root, or as
---- a user that may use sudo (set sudo="true").
+--- For: two (or more) Linux servers with Postfix and Dovecot, the mail in one shared Maildir tree (NFS, SMB …), clients
+--- on a floating address. Baton logs in by ssh as root, or as a user that may use sudo (set sudo="true").
 ---
---- Hot standby, the default: Postfix and Dovecot run on every server all the time, and only
---- the floating address moves. Cold standby: they run where the address is and nowhere else.
+--- Hot standby, the default: Postfix and Dovecot run on every server all the time, and only the floating address moves.
+--- Cold standby: they run only on the active node.
 ---
---- A mail service that dies is noticed at once and restarted in place; a hung one, which only accepts connections,
---- after half a minute. If the restart does not help, the service moves, and moves back after ten quiet minutes.
---- restarts=0 moves a dead service in well under a second.
+--- A crashed mail service is detected at once and restarted in place; a hung one after half a minute. If the restart
+--- does not help, the service fails over. It fails back when the preferred server has been healthy for ten minutes.
+--- With restarts=0, a crashed service fails over in well under a second.
 ---
---- To change: put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
+--- To change a setting, put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
 --- (lua/defaults.lua) and those below.
 ---
---- To try: write a scenario of faults, and play it with `baton simulate`; see baton-policy(7).
+--- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
 local address     = require "address"
 local defaults    = require "defaults"
@@ -26,12 +25,12 @@ local set = defaults.read {
     standby          = settings.choice { "hot", "cold" },
     smtp_port        = settings.integer(25, 1, 65535),
     imap_port        = settings.integer(143, 1, 65535),
-    postfix_config   = settings.optional "string", -- a directory: `postfix -c` instead of systemd
-    dovecot_config   = settings.optional "string", -- a file: `dovecot -c` instead of systemd
+    postfix_config   = settings.optional "string", -- a directory: use `postfix -c` instead of systemd
+    dovecot_config   = settings.optional "string", -- a file: use `dovecot -c` instead of systemd
 
-    tripwire         = true, -- hot standby: probe at once if the active node's mail service hangs up
-    heartbeat        = settings.number(0.1, 0), -- with a fence: seconds between pings; 0: off. Use 1 if
-                                                -- servers are virtual, and moved or snapshotted
+    tripwire         = true, -- hot standby: probe at once if the active mail service closes an idle connection
+    -- With a fence: seconds between pings; 0: off. Use 1 for virtual servers that are migrated or snapshotted.
+    heartbeat        = settings.number(0.1, 0),
     restart_deadline = settings.number(15, 0.1), -- seconds; both programs start quickly
 }
 local hot = set.standby == "hot"

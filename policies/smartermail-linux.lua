@@ -1,14 +1,13 @@
---- For: SmarterMail on two (or more) Linux servers, its mail and settings on one share that is mounted
---- on each (NFS, SMB …), clients on a floating address. Baton logs in by ssh as root, or as a user
---- that may use sudo (set sudo="true").
+--- For: SmarterMail on two (or more) Linux servers, its mail and settings on one share that is mounted on each (NFS,
+--- SMB …), clients on a floating address. Baton logs in by ssh as root, or as a user that may use sudo (set
+--- sudo="true").
 ---
---- SmarterMail runs where the address is and nowhere else: its unit must not start by itself
---- (systemctl disable smartermail).
+--- SmarterMail runs only on the active node, so its unit must not start at boot (systemctl disable smartermail).
 ---
---- To change: put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
+--- To change a setting, put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
 --- (lua/defaults.lua), those of SmarterMail (lua/smartermail/smartermail.lua), and those below.
 ---
---- To try: write a scenario of faults, and play it with `baton simulate`; see baton-policy(7).
+--- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
 local address     = require "address"
 local settings    = require "settings"
@@ -18,14 +17,14 @@ local systemd     = require "systemd"
 
 local set = smartermail.read_settings {
     unit           = "smartermail.service",
-    order          = settings.choice { "address-first", "service-first" }, -- of a start
-    service_folder = settings.path "/etc/smartermail", -- system files, before they came onto the share
-    mail_folder    = settings.path "/var/lib/smartermail", -- before it came onto the share
+    order          = settings.choice { "address-first", "service-first" }, -- which of the two is started first
+    service_folder = settings.path "/etc/smartermail", -- system files before the migration to the share
+    mail_folder    = settings.path "/var/lib/smartermail", -- mail data before the migration to the share
 }
 
--- What runs. ------------------------------------------------------------------------------
+-- Resources. ------------------------------------------------------------------------------
 
--- The service is healthy when its ports answer at the floating address, and its API reports no stopped part.
+-- SmarterMail is healthy when its ports answer at the floating address, and its API reports no stopped service.
 local ports, api, probes = smartermail.mail_ports(set), smartermail.api_probes(set), smartermail.client_probes(set)
 probes.api = api.api
 
@@ -37,7 +36,7 @@ local resources = address.floating()
 local first_address = resources[1]
 table.insert(resources, set.order == "address-first" and #resources + 1 or 1, mail)
 
--- Preflight, `baton cluster`, and the set-up onto the share. ------------------------------
+-- Preflight, `baton cluster`, and the migration to the share. -----------------------------
 
 local installation = {
     start = resources, mail = mail, address = first_address, early = set.order == "service-first", ports = ports,

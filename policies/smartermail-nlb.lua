@@ -1,15 +1,15 @@
---- For: SmarterMail on two (or more) Windows servers behind a Network Load Balancing cluster, its
---- mail and system files on an SMB share, as "Configuring SmarterMail for Failover" sets it up.
---- Baton logs in by <winrm> or <ssh shell="powershell"/>; nothing is installed on the servers.
+--- For: SmarterMail on two (or more) Windows servers behind a Network Load Balancing cluster, its mail and system files
+--- on an SMB share, as described in "Configuring SmarterMail for Failover". Baton logs in by <winrm> or <ssh
+--- shell="powershell"/>; nothing is installed on the servers.
 ---
---- SmarterMail runs on the active node and nowhere else: one node of the cluster is started at a time, and with it
---- the service and the application pool, in the order of the document's four scripts. On every server the initial
---- host state of the NLB node must be Stopped, the port rules Single Host, and MailService must not start by itself.
+--- The NLB node, the service and the application pool run only on the active node, and start and stop in the order of
+--- that document's four scripts. On every server the initial host state of the NLB node must be Stopped, the port rules
+--- must be Single Host, and MailService must not start at boot.
 ---
---- To change: put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
+--- To change a setting, put <set name="…" value="…"/> into the group's <policy>. The settings are those of every policy
 --- (lua/defaults.lua), those of SmarterMail (lua/smartermail/smartermail.lua), and those below.
 ---
---- To try: write a scenario of faults, and play it with `baton simulate`; see baton-policy(7).
+--- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy-guide(7).
 
 local fence       = require "fence"
 local fence_levels = require "fence_levels"
@@ -23,31 +23,31 @@ local smartermail_checks = require "smartermail_checks"
 local windows     = require "windows"
 
 local set = smartermail.read_settings {
-    -- What the servers call things.
-    interface        = settings.optional "string", -- of the cluster, on a server that is in several
+    -- Names and paths on the servers.
+    interface        = settings.optional "string", -- the NLB interface, if a server is in several clusters
     service          = "MailService",
-    pool             = "SmarterMail", -- "": web mail is no IIS site
-    service_folder   = -- of system files, before they came onto the share
+    pool             = "SmarterMail", -- the IIS application pool; "": web mail does not use IIS
+    service_folder   = -- system files before the migration to the share
         settings.path "C:\\Program Files (x86)\\SmarterTools\\SmarterMail\\Service",
-    mail_folder      = settings.path "C:\\SmarterMail", -- before it came onto the share
-    grant            = settings.optional "string", -- who may write the shared Service folder: "DOM\\mail$, …"
+    mail_folder      = settings.path "C:\\SmarterMail", -- mail data before the migration to the share
+    grant            = settings.optional "string", -- accounts that may write the shared Service folder: "DOM\\mail$, …"
     winrm_port       = settings.optional "number", -- port to probe; default: that of <winrm>
 
-    order            = settings.choice { "nlb-first", "service-first" }, -- of a start
+    order            = settings.choice { "nlb-first", "service-first" }, -- which of the two is started first
     nlb_deadline     = settings.number(30, 0.1), -- seconds for a start or stop of the NLB node
-    drain            = settings.number(0, 0), -- minutes for connections to end, in a planned move
+    drain            = settings.number(0, 0), -- minutes for open connections to end in a planned move
 
-    -- Windows answers more slowly than the defaults assume (seconds).
+    -- Longer times in seconds, because Windows responds more slowly than the defaults assume.
     every            = settings.number(5, 0.05),
     timeout          = settings.number(3, 0.05),
-    status_deadline    = settings.number(10, 0.1),
-    share_every      = settings.number(30, 0), -- 0: not probed, if Baton has no login at the share
+    status_deadline  = settings.number(10, 0.1),
+    share_every      = settings.number(30, 0), -- 0: no probe, for sites where Baton can't log in to the share
     settle           = settings.number(15, 0),
 }
 
--- What runs. ------------------------------------------------------------------------------------
+-- Resources. ------------------------------------------------------------------------------------
 
--- The service is healthy when its ports answer at the cluster's address, and its API reports no stopped part.
+-- SmarterMail is healthy when its ports answer at the cluster's address, and its API reports no stopped service.
 local ports, api, clients = smartermail.mail_ports(set), smartermail.api_probes(set), smartermail.client_probes(set)
 clients.api = api.api
 
@@ -59,19 +59,19 @@ local mail = windows.service { set.service, port = ports[1], shared_port = set.s
 local cluster = nlb.node { interface = set.interface, drain = set.drain, start_timeout = set.nlb_deadline,
     stop_timeout = set.nlb_deadline }
 
--- The NLB node is stopped first, wherever it stands.
+-- The NLB node is always stopped first, regardless of its position in the list.
 local resources = { mail, web }
 table.insert(resources, set.order == "nlb-first" and 1 or #resources + 1, cluster)
 
--- What else is observed. ------------------------------------------------------------------------
+-- Additional probes. ----------------------------------------------------------------------------
 
 -- A growing spool or an expiring licence causes no move: the next server would have the same problem.
 local probes = { spool = api.spool, licence = api.licence }
 
--- Nor does another machine that answers for an address of the cluster.
+-- Detect another machine that answers for a cluster address. A move would not fix such a conflict.
 probes.neighbour = group.floating and nlb.address_probe { every = set.every }
-floating_ip.add_further(probes, { every = set.every, timeout = set.timeout, port = ports[1],
-    another_has = nlb.another_has })
+floating_ip.add_address_probes(probes, { every = set.every, timeout = set.timeout, port = ports[1],
+    find_conflict = nlb.find_conflict })
 
 -- Remediation, and the fence levels. -------------------------------------------------------------
 
@@ -80,10 +80,10 @@ if set.restarts > 0 then
     repairs[1] = remediation.restart { attempts = set.restarts, within = set.restarts_within }
 end
 
--- If only the NLB node did not stop, another server stops it. The group's <fence>s follow.
+-- If only the NLB node failed to stop, another server stops it. The group's <fence> elements are tried next.
 local levels = { fence.nlb { interface = set.interface, deadline = set.nlb_deadline } }
 
--- Preflight, `baton cluster`, and the set-up onto the share. ------------------------------------
+-- Preflight, `baton cluster`, and the migration to the share. -----------------------------------
 
 local installation = {
     start = resources, mail = mail, web = web, cluster = cluster, interface = set.interface, ports = ports,
@@ -102,7 +102,7 @@ return policy {
     probes      = probes,
     warn_only   = { "spool", "licence" },
     remediation = repairs,
-    fence       = fence_levels.elements()[1] and levels or nil,
+    fence       = fence_levels.list_elements()[1] and levels or nil,
 
     checks      = checks,
     cluster     = smartermail_checks.columns(installation),

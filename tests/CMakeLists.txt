@@ -1,16 +1,16 @@
-# Tests are built by their names, or all by the target "unit"; a build of all leaves them out, and asks
-# for nothing that only they need.
+# Each test is built by the target of its name, and all unit tests by the target "unit". The default target builds no
+# tests and needs none of their dependencies.
 pkg_check_modules(CHECK IMPORTED_TARGET check)
 add_custom_target(unit)
 
-# declare_test(name COMMAND…): sets `ctest_name` to the name under which ctest knows it. In a build with
-# sanitizers that is another one, since a run of all tests has both.
+# declare_test(name COMMAND…): adds a test, and sets `ctest_name` to its name in ctest. A sanitizer build adds a prefix,
+# because `tools/test --all` runs the tests of both builds together.
 function(declare_test name)
   set(environment CK_DEFAULT_TIMEOUT=300)
   if(BATON_SANITIZE)
     set(name sanitize/${name})
-    # Shorter traces, and less that waits to be freed: tests that allocate much take a fifth less time.
-    # What is ended from outside, or drops its rights, can't look for leaks.
+    # Shorter stack traces and a smaller quarantine make allocation-heavy tests 20 % faster. Leak detection is off,
+    # because it fails in processes that are killed or drop their privileges.
     list(APPEND environment CK_TIMEOUT_MULTIPLIER=8 CK_EXCLUDE_TAGS=wide UBSAN_OPTIONS=print_stacktrace=1
          ASAN_OPTIONS=malloc_context_size=8:quarantine_size_mb=8:detect_leaks=0)
   endif()
@@ -22,13 +22,17 @@ function(declare_test name)
   set(ctest_name ${name} PARENT_SCOPE)
 endfunction()
 
-# unit_test(name ARGUMENT…): a program that is run as a test of its own. A run of all tests has it with
-# sanitizers only, but for those in `also_released`, which do less with them: what is tagged "wide" is
-# left out, and of what is tried by chance one in ONE_IN.
+# unit_test(name ARGUMENT…): declares a test program. `tools/test --all` runs it only with sanitizers, unless it is in
+# `also_released`. Those programs do less with sanitizers: they skip cases tagged "wide", and run only one in ONE_IN of
+# their random cases.
 set(also_released test_daemon test_explore test_explore_command test_guardian test_idle test_policy_match
     test_rewrite_bad)
 function(unit_test name)
-  declare_test(${name} ${name} ${ARGN})
+  if(name STREQUAL test_explore) # It computes for minutes, and must not starve the tests with real timeouts.
+    declare_test(${name} nice -n 19 $<TARGET_FILE:${name}> ${ARGN})
+  else()
+    declare_test(${name} ${name} ${ARGN})
+  endif()
   if(BATON_SANITIZE)
     set_property(TEST ${ctest_name} APPEND PROPERTY ENVIRONMENT
                  ASAN_OPTIONS=malloc_context_size=8:quarantine_size_mb=8:detect_leaks=1)
@@ -43,18 +47,17 @@ foreach(folder lab live windows unit fuzz bench)
   add_subdirectory(${folder})
 endforeach()
 
-# Everything that is run as a test and is no unit test.
-# What a test needs is built by the target of its name, with "-" for each "/".
+# Declares a test that is not a unit test. Its dependencies are built by the target of its name, with "-" for each "/".
 #
-# script(FILE [ALL] [LONG] [SANITIZED] [ALONE] [NICE] [COST N] [BUILDS TARGET…]): tests/FILE, called with the
-# build folder. It ends with 0, with 77 where it can't run here (its last line says why), or otherwise.
+# script(FILE [ALL] [LONG] [SANITIZED] [ALONE] [NICE] [COST N] [BUILDS TARGET…]) runs tests/FILE with the build
+# directory as its argument. Exit code 0 is a pass, and 77 a skip whose reason is the last line of output.
 #   ALL         only run by `tools/test --all`
 #   LONG        only run by `tools/test --long`, or by its name
 #   SANITIZED   `tools/test --all` runs it in the build with sanitizers
-#   ALONE       it has quick failovers in it, for which a busy machine is a broken one: one at a time,
-#               with little beside it. Also a test with guests, which take the processors before all others
-#   NICE        it computes for long, and gets what the others leave of the processors
-#   COST N      how many seconds it takes: those that take longest begin first
+#   ALONE       one such test runs at a time, with little else: it has short timeouts, which a busy
+#               machine would exceed, or virtual machines, which take most of the CPU
+#   NICE        it is CPU-bound for a long time, and runs at the lowest priority
+#   COST N      its duration in seconds: the longest tests begin first
 # A test that is listed in the file known-failures is expected to fail.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS known-failures)
 add_custom_target(programs DEPENDS batond baton baton-guardian baton-runner)
@@ -90,10 +93,10 @@ function(script file)
     set_property(TEST ${ctest_name} APPEND PROPERTY LABELS sanitized)
   endif()
   if(T_ALONE)
-    # With ctest -j 5 two more run beside it: by their COST, those that are NICE.
+    # With ctest -j 5, two more tests run at the same time. Ordered by COST, these are the NICE ones.
     set_tests_properties(${ctest_name} PROPERTIES PROCESSORS 3 RESOURCE_LOCK quick)
   endif()
-  if(T_NICE) # How long it takes depends on the others.
+  if(T_NICE) # Its duration depends on the other tests.
     set_tests_properties(${ctest_name} PROPERTIES TIMEOUT 14400)
   endif()
   if(T_COST)
@@ -102,7 +105,7 @@ function(script file)
   set(ctest_name ${ctest_name} PARENT_SCOPE)
 endfunction()
 
-# ---- Without a build, or with the command only ----
+# ---- Tests that need no build, or only the baton command ----
 
 foreach(name fence guards limits path_scan shipped smartermail)
   script(policy/${name}.lua)
@@ -120,6 +123,7 @@ script(lint/shell ALL COST 30)
 script(lint/man ALL)
 script(lint/cppcheck ALL NICE COST 200)
 script(lint/tidy ALL NICE COST 300)
+script(tree/advice)
 script(tree/configure)
 script(tree/layout)
 script(lab/test-judge)
@@ -132,13 +136,15 @@ file(GLOB group_tests CONFIGURE_DEPENDS unit/engine/group/test_group*.c)
 list(TRANSFORM group_tests REPLACE ".*/|\\.c$" "")
 script(tree/assignments LONG NICE BUILDS ${group_tests} COST 30)
 script(tree/rules LONG NICE BUILDS baton)
+script(tree/arm64 LONG NICE)
 script(tree/manual BUILDS programs COST 20)
+script(stable/run BUILDS programs)
 script(tree/readme BUILDS programs)
 script(tree/annotations SANITIZED BUILDS baton)
 script(tree/completion ALL SANITIZED BUILDS baton COST 20)
 script(tree/threads ALL NICE COST 200)
-script(scenario/run BUILDS baton COST 60)
-script(scenario/run-counted ALL SANITIZED BUILDS baton COST 140)
+script(scenario/run NICE BUILDS baton COST 60)
+script(scenario/run-counted ALL SANITIZED NICE BUILDS baton COST 140)
 foreach(name clock-step disk-on-both-servers failed-starts-back-off fence-that-is-not-configured
         last-server-is-not-fenced linux-policy-on-windows policy-that-can-never-move second-instance-after-a-fence
         crash-loop queued-start restarted-outside-its-unit slow-answers slow-start windows-reboots
@@ -148,12 +154,12 @@ endforeach()
 script(model/run ALL NICE COST 150)
 script(fuzz/run LONG NICE)
 
-# What the model of the group's decisions asks.
+# The library that tests/decisions/model.py calls.
 add_library(baton_situation SHARED EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/core/engine/group/decision/situation.c
             ${PROJECT_SOURCE_DIR}/core/engine/group/decision/decision.c)
 script(decisions/run BUILDS baton baton_situation COST 30)
 
-# ---- Real programs, and networks of their own ----
+# ---- Tests with real programs in their own network namespaces ----
 
 add_custom_target(demo DEPENDS batond baton loopback_init)
 add_custom_target(demo-smartermail DEPENDS batond baton windows_lab)
@@ -237,6 +243,8 @@ script(live/windows/nlb-neighbour.sh ALL)
 script(live/windows/resource-kinds.sh ALL BUILDS lab)
 script(live/install/any-service.sh LONG NICE COST 300)
 script(live/install/package.sh LONG NICE COST 300)
+script(live/install/rpm.sh LONG NICE COST 300)
+script(live/install/image.sh LONG NICE COST 300)
 foreach(name failover/drill failover/shadow)
   script(live/${name}.sh ALL SANITIZED BUILDS programs COST 30)
 endforeach()
@@ -272,7 +280,7 @@ script(live/daemon/valgrind.sh LONG ALONE BUILDS lab)
 script(live/install/demo.sh ALONE BUILDS demo COST 500)
 script(live/install/demo-loopback.sh ALL ALONE BUILDS demo COST 500)
 
-# A build with sanitizers in this one's folder "sanitize" has its tests run together with these.
+# Includes the tests of the sanitizer build in the subdirectory "sanitize", if it exists.
 file(WRITE ${PROJECT_BINARY_DIR}/sanitized.cmake
      "if(EXISTS \"${PROJECT_BINARY_DIR}/sanitize/CTestTestfile.cmake\")\n  subdirs(sanitize)\nendif()\n")
 set_property(DIRECTORY ${PROJECT_SOURCE_DIR} APPEND PROPERTY TEST_INCLUDE_FILES ${PROJECT_BINARY_DIR}/sanitized.cmake)

@@ -2,8 +2,8 @@ layer(api baton_live)
 embed(http/api.c BATON_OPENAPI http/openapi.json)
 install(FILES http/openapi.json DESTINATION ${CMAKE_INSTALL_DATADIR}/baton)
 
-# The web page is in the program, plain and compressed. A browser asks for little before it can show
-# something: the style is in the page itself, the modules are one file.
+# The web page is embedded in the program, plain and gzipped. To save requests before the first paint, the
+# style sheet is inlined in the HTML and the JavaScript modules are bundled into one file.
 find_program(GZIP gzip REQUIRED)
 find_program(ESBUILD esbuild REQUIRED)
 set(from ${CMAKE_CURRENT_SOURCE_DIR}/page)

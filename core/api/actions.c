@@ -1,26 +1,14 @@
-/* What acts: orders for groups, and a reload. What is refused, the group refuses. */
+/* Handlers of the requests that change state: operator commands for a group, and reload. The group
+ * itself decides whether to refuse a command. */
 #include "api/command.h"
+#include "api/datetime.h"
 #include "api/http/api.h"
 #include "base/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-static enum baton_err request_find_node(
-    const struct group *group, const char *name, int *node, struct baton_error *error)
-{
-    char known[512];
-
-    *node = group_find_node(group, name);
-    if (*node != GROUP_NOBODY) {
-        return BATON_OK;
-    }
-    return baton_fail(
-        error, BATON_NOT_FOUND, "group \"%s\" has no node \"%.64s\"; it has: %s", group->name, name,
-        names_list(NODES_OF(group), known, sizeof known));
-}
-
-static void say_who(
+static void format_requester(
     const struct control_client *client, const struct command *command, char *by, size_t size)
 {
     if (command->by != NULL && command->by[0] != '\0') {
@@ -30,93 +18,89 @@ static void say_who(
     }
 }
 
-static bool is_peer(const struct group *group, const char *name)
-{
-    return group->peers != NULL && group_find_node(group, name) != group->peers->self;
-}
-
-/* Give the command to the group. NULL where it was refused, and that has been said. */
-static struct controller *request_give(
+/* Submits a command to the group and returns its controller. If the command is refused, sends the
+ * error response and returns NULL. */
+static struct controller *submit_command(
     struct control_client *client, const struct command *command, enum group_command what,
     const char *node_name)
 {
     struct baton_error error = {0};
-    struct controller *controller = control_find(client->control, command->group, &error);
-    int node = GROUP_NOBODY;
+    struct controller *controller = control_require_group(client, command->group);
+    const struct group *group;
     enum baton_err err;
-    char by[256];
+    char by[256], known[512];
+    int node;
 
     if (controller == NULL) {
-        goto refused;
+        return NULL;
     }
-    say_who(client, command, by, sizeof by);
-    if (what == GROUP_CMD_CONFIRM_STOPPED && is_peer(controller_group(controller), node_name)) {
-        if (controller_strike_out(controller, node_name, by, command->reason, &error) != BATON_OK) {
-            goto refused;
-        }
-        return controller;
+    group = controller_group(controller);
+    node = group_find_node(group, node_name);
+    format_requester(client, command, by, sizeof by);
+    if (what == GROUP_CMD_CONFIRM_STOPPED && group->peers != NULL && node != group->peers->self) {
+        err = controller_mark_server_removed(controller, node_name, by, command->reason, &error);
+    } else if (node_name != NULL && node == GROUP_NOBODY) {
+        err = baton_fail(
+            &error, BATON_NOT_FOUND, "group \"%s\" has no node \"%.64s\"; it has: %s", group->name,
+            node_name, names_join_with_commas(NODES_OF(group), known, sizeof known));
+    } else if (what == GROUP_CMD_MAINTENANCE) {
+        err = controller_start_maintenance(
+            controller, node, command->until_ms, by, command->reason, &error);
+    } else {
+        err = controller_run_operator_command(
+            controller, what, node, command->force, by, command->reason, &error);
     }
-    if (node_name != NULL &&
-        request_find_node(controller_group(controller), node_name, &node, &error) != BATON_OK) {
-        goto refused;
-    }
-    err = what == GROUP_CMD_MAINTENANCE
-              ? controller_maintenance(
-                    controller, node, command->until_ms, by, command->reason, &error)
-              : controller_command(
-                    controller, what, node, command->force, by, command->reason, &error);
     if (err != BATON_OK) {
-        goto refused;
+        control_send_baton_error(client, &error);
+        return NULL;
     }
     return controller;
-refused:
-    control_send_failed(client, &error);
-    return NULL;
 }
 
-/* `to`: the server of which the command speaks; NULL: as the group finds best. */
-static void run_move(
+/* Runs a command that moves the service. `to` is the node that the command names, or NULL to let
+ * the group choose the target. */
+static void run_move_command(
     struct control_client *client, const struct command *command, enum group_command what,
     const char *to)
 {
-    struct baton_error ignored;
-    struct controller *controller = control_find(client->control, command->group, &ignored);
+    struct controller *controller = control_find_group(client->control, command->group, NULL);
     int64_t before = controller != NULL ? controller_group(controller)->move.id : 0;
-    const struct group_move *plan;
+    const struct group_move *move;
 
-    controller = request_give(client, command, what, to);
+    controller = submit_command(client, command, what, to);
     if (controller == NULL) {
         return;
     }
-    if (control_peers_move(
+    if (control_respond_if_move_forwarded(
             client, controller, before, what == GROUP_CMD_MAINTENANCE ? NULL : to, command->wait)) {
         return;
     }
-    plan = &controller_group(controller)->move;
+    move = &controller_group(controller)->move;
     if (command->wait) {
-        control_wait_begin(client, controller);
+        control_wait_for_move(client, controller);
         return;
     }
     control_send_ok(
-        client, json_pack(
-                    "{s:I,s:s}", "plan", (json_int_t)(plan->kind == GROUP_MOVE_NONE ? 0 : plan->id),
-                    "kind", group_move_name(plan->kind)));
+        client,
+        json_pack(
+            "{s:I,s:s}", "move_id", (json_int_t)(move->kind == GROUP_MOVE_NONE ? 0 : move->id),
+            "kind", group_move_kind_name(move->kind)));
 }
 
 void actions_failover(struct control_client *client, const struct command *command)
 {
     if (command->force && (command->reason == NULL || command->reason[0] == '\0')) {
         control_send_error(
-            client, baton_err_name(BATON_INVALID),
+            client, BATON_INVALID,
             "a forced failover needs a reason: name the risk that you accept");
         return;
     }
-    run_move(client, command, GROUP_CMD_FAILOVER, command->to);
+    run_move_command(client, command, GROUP_CMD_FAILOVER, command->to);
 }
 
 void actions_failback(struct control_client *client, const struct command *command)
 {
-    run_move(client, command, GROUP_CMD_FAILBACK, NULL);
+    run_move_command(client, command, GROUP_CMD_FAILBACK, NULL);
 }
 
 static void preview_fence_drill(struct control_client *client, const struct controller *controller)
@@ -126,133 +110,156 @@ static void preview_fence_drill(struct control_client *client, const struct cont
     char warning[CONTROLLER_WARNING_MAX];
 
     if (controller_preview_fence_drill(controller, warning, &error) != BATON_OK) {
-        control_send_failed(client, &error);
+        control_send_baton_error(client, &error);
         return;
     }
     control_send_ok(
         client, json_pack(
                     "{s:s,s:o}", "active_node", group_node_name(group, group->owner), "text",
-                    text_json(warning)));
+                    text_to_json_string(warning)));
 }
 
-void actions_drill(struct control_client *client, const struct command *command)
+/* Schedules a drill for `at`, or cancels the scheduled drill if `at` is NULL, and responds. */
+static void schedule_or_cancel_drill(
+    struct control_client *client, struct controller *controller, const struct command *command)
+{
+    struct world *world = client->control->setup.world;
+    struct baton_error error = {0};
+    int64_t at_ms;
+    char by[256];
+
+    format_requester(client, command, by, sizeof by);
+    if (command->at == NULL) {
+        controller_cancel_drill(controller, by, command->reason, &error);
+    } else if (
+        datetime_parse_future(command->at, world->ops->wall_ms(world), &at_ms, &error) ==
+        BATON_OK) {
+        controller_schedule_drill(controller, at_ms, by, command->reason, &error);
+    }
+    if (error.code != BATON_OK) {
+        control_send_baton_error(client, &error);
+        return;
+    }
+    control_wait_for_journal(
+        client, controller, json_pack("{s:o}", "drill", control_json_drill(controller, world)));
+}
+
+void actions_run_drill(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
-    struct controller *controller = control_find(client->control, command->group, &error);
+    struct controller *controller = control_find_group(client->control, command->group, &error);
     struct world *world = client->control->setup.world;
-    char by[256];
 
     if (command->fence != (command->node != NULL || command->dry_run) ||
         (command->fence && (command->at != NULL || command->cancel))) {
         control_send_error(
-            client, baton_err_name(BATON_INVALID),
-            "\"fence\" resets the active node: name that node in \"node\", or give \"dry_run\". "
-            "Both need \"fence\", which excludes \"at\" and \"cancel\"");
+            client, BATON_INVALID,
+            "a drill request with the key \"fence\" needs \"node\" (the active node, to be reset) "
+            "or \"dry_run\", and can't have \"at\" or \"cancel\"; \"node\" and \"dry_run\" are "
+            "valid only with \"fence\"");
     } else if (command->dry_run && controller != NULL) {
         preview_fence_drill(client, controller);
     } else if (command->at == NULL && !command->cancel) {
-        controller = request_give(
+        controller = submit_command(
             client, command, command->fence ? GROUP_CMD_FENCE_DRILL : GROUP_CMD_DRILL,
             command->node);
         if (controller != NULL && command->wait) {
-            control_wait_drill(client, controller);
+            control_wait_for_drill(client, controller);
         } else if (controller != NULL) {
             control_send_ok(
                 client, json_pack("{s:o}", "drill", control_json_drill(controller, world)));
         }
     } else if (controller == NULL) {
-        control_send_failed(client, &error);
+        control_send_baton_error(client, &error);
     } else if (command->wait || (command->at != NULL && command->cancel)) {
         control_send_error(
-            client, baton_err_name(BATON_INVALID),
-            "a drill takes only one of \"wait\", \"at\" and \"cancel\"");
+            client, BATON_INVALID,
+            "a failover drill request may have only one of the keys \"wait\", \"at\" and "
+            "\"cancel\"");
     } else {
-        say_who(client, command, by, sizeof by);
-        control_plan_drill(client, controller, command->at, by, command->reason);
+        schedule_or_cancel_drill(client, controller, command);
     }
 }
 
-static void run_simple(
+static void run_command_without_move(
     struct control_client *client, const struct command *command, enum group_command what,
     const char *node)
 {
-    const struct controller *controller = request_give(client, command, what, node);
+    const struct controller *controller = submit_command(client, command, what, node);
 
-    if (controller != NULL && !control_peers_simple(client, controller, what)) {
-        control_wait_record(client, controller, NULL);
+    if (controller != NULL && !control_wait_for_etcd_write(client, controller, what)) {
+        control_wait_for_journal(client, controller, NULL);
     }
 }
 
 void actions_pause(struct control_client *client, const struct command *command)
 {
-    const struct controller *controller = request_give(client, command, GROUP_CMD_PAUSE, NULL);
+    const struct controller *controller = submit_command(client, command, GROUP_CMD_PAUSE, NULL);
 
     if (controller == NULL) {
         return;
     }
-    if (control_peers_simple(client, controller, GROUP_CMD_PAUSE)) {
-        client->wait.quiet = true;
-        client->wait.tells = command->wait;
+    if (control_wait_for_etcd_write(client, controller, GROUP_CMD_PAUSE)) {
+        client->wait.awaits_idle = true;
+        client->wait.reports_move = command->wait;
         return;
     }
-    control_wait_pause(
+    control_wait_for_pause(
         client, controller,
         json_pack(
             "{s:s}", "text",
-            "paused: Baton only watches, but makes no move; the service stays where it is"),
+            "paused: Baton keeps monitoring, but makes no move; the service stays where it is"),
         command->wait);
 }
 
 void actions_resume(struct control_client *client, const struct command *command)
 {
-    run_simple(client, command, GROUP_CMD_RESUME, NULL);
+    run_command_without_move(client, command, GROUP_CMD_RESUME, NULL);
 }
 
 void actions_confirm_stopped(struct control_client *client, const struct command *command)
 {
     if (command->node == NULL || command->reason == NULL || command->reason[0] == '\0') {
         control_send_error(
-            client, baton_err_name(BATON_INVALID),
-            "confirm-stopped needs \"node\" and \"reason\": say how you know that it is off");
+            client, BATON_INVALID,
+            "confirm-stopped needs \"node\" and \"reason\": say how you know that the node is off");
         return;
     }
-    run_simple(client, command, GROUP_CMD_CONFIRM_STOPPED, command->node);
+    run_command_without_move(client, command, GROUP_CMD_CONFIRM_STOPPED, command->node);
 }
 
-void actions_maintenance(struct control_client *client, const struct command *command)
+void actions_set_maintenance(struct control_client *client, const struct command *command)
 {
-    struct baton_error ignored;
-    const struct controller *controller = control_find(client->control, command->group, &ignored);
+    const struct controller *controller = control_find_group(client->control, command->group, NULL);
     const struct group *group = controller != NULL ? controller_group(controller) : NULL;
-    int node = group != NULL && command->node != NULL ? group_find_node(group, command->node)
-                                                      : GROUP_NOBODY;
+    int node = group != NULL ? group_find_node(group, command->node) : GROUP_NOBODY;
     bool only_until =
         node != GROUP_NOBODY && group->node[node].maintenance[0] != '\0' && command->until_ms != 0;
 
     if (command->end && command->until_ms != 0) {
         control_send_error(
-            client, baton_err_name(BATON_INVALID),
-            "a maintenance ends now (\"end\") or at a time (\"until\"): give one of them");
+            client, BATON_INVALID,
+            "a maintenance request may have the key \"end\" (end it now) or \"until\" (end it "
+            "later), but not both");
     } else if (command->node == NULL || (!command->end && !only_until && command->reason == NULL)) {
         control_send_error(
-            client, baton_err_name(BATON_INVALID),
-            "maintenance needs \"node\", and \"reason\" or \"end\": others will ask why it is out");
+            client, BATON_INVALID, "maintenance needs \"node\", and either \"reason\" or \"end\"");
     } else if (command->end) {
-        run_simple(client, command, GROUP_CMD_MAINTAINED, command->node);
+        run_command_without_move(client, command, GROUP_CMD_MAINTAINED, command->node);
     } else if (node != GROUP_NOBODY && group->owner == node && !only_until) {
-        run_move(client, command, GROUP_CMD_MAINTENANCE, command->node);
+        run_move_command(client, command, GROUP_CMD_MAINTENANCE, command->node);
     } else {
-        run_simple(client, command, GROUP_CMD_MAINTENANCE, command->node);
+        run_command_without_move(client, command, GROUP_CMD_MAINTENANCE, command->node);
     }
 }
 
-void actions_announce(struct control_client *client, const struct command *command)
+void actions_announce_addresses(struct control_client *client, const struct command *command)
 {
     struct baton_error error;
-    struct controller *controller = control_find(client->control, command->group, &error);
+    struct controller *controller = control_find_group(client->control, command->group, &error);
 
-    if (controller == NULL || controller_announce(controller, &error) != BATON_OK) {
-        control_send_failed(client, &error);
+    if (controller == NULL || controller_announce_address(controller, &error) != BATON_OK) {
+        control_send_baton_error(client, &error);
         return;
     }
     control_send_ok(
@@ -262,32 +269,33 @@ void actions_announce(struct control_client *client, const struct command *comma
             group_node_name(controller_group(controller), controller_group(controller)->owner)));
 }
 
-/* So that the history of each group has who changed its policy. */
-static void record_reload(const struct control_question *question)
+/* Records in each reloaded group's history who requested the reload, and why. */
+static void record_reload_in_group_history(const struct control_async *async)
 {
-    const struct control_setup *setup = question->setup;
+    const struct control_setup *setup = async->setup;
     struct baton_error ignored;
     int i;
 
     for (i = 0; i < setup->n_controllers; i++) {
-        if (setup->reload_skipped != NULL && setup->reload_skipped(setup->reload_arg, i)) {
+        if (setup->reload_was_group_skipped != NULL &&
+            setup->reload_was_group_skipped(setup->reload_arg, i)) {
             continue;
         }
-        controller_command(
-            setup->controller[i], GROUP_CMD_RELOAD, GROUP_NOBODY, false, question->by,
-            question->reason[0] != '\0' ? question->reason : NULL, &ignored);
+        controller_run_operator_command(
+            setup->controller[i], GROUP_CMD_RELOAD, GROUP_NOBODY, false, async->by,
+            async->reason[0] != '\0' ? async->reason : NULL, &ignored);
     }
 }
 
-static void send_reloaded(struct control_client *client, const char *warnings)
+static void send_reload_response(struct control_client *client, const char *warnings)
 {
-    const char *api = api_error(client->control->api);
-    json_t *lines = control_json_lines(warnings);
+    const char *api = api_get_listener_error_text(client->control->api);
+    json_t *lines = control_split_lines_to_json(warnings);
 
     if (api[0] != '\0') {
-        char *line = text_format("warning: <api> is not in effect: %s", api);
+        char *line = text_format_alloc("warning: <api> is not in effect: %s", api);
 
-        json_array_append_new(lines, text_json(line));
+        json_array_append_new(lines, text_to_json_string(line));
         free(line);
     }
     control_send_ok(
@@ -295,33 +303,32 @@ static void send_reloaded(struct control_client *client, const char *warnings)
     json_decref(lines);
 }
 
-static void on_reloaded(void *arg, const struct baton_error *failed, const char *warnings)
+static void on_reload_done(void *arg, const struct baton_error *failed, const char *warnings)
 {
     struct control_client *client;
 
     if (failed == NULL) {
-        record_reload(arg);
+        record_reload_in_group_history(arg);
     }
-    client = control_question_end(arg);
+    client = control_end_async_request(arg);
 
     if (client == NULL) {
         return;
     }
     if (failed != NULL) {
-        control_send_failed(client, failed);
+        control_send_baton_error(client, failed);
     } else {
-        send_reloaded(client, warnings);
+        send_reload_response(client, warnings);
     }
 }
 
 void actions_reload(struct control_client *client, const struct command *command)
 {
     const struct control_setup *setup = &client->control->setup;
-    struct control_question *question = control_question_begin(client);
+    struct control_async *async = control_begin_async_request(client);
 
-    say_who(client, command, question->by, sizeof question->by);
+    format_requester(client, command, async->by, sizeof async->by);
     snprintf(
-        question->reason, sizeof question->reason, "%s",
-        command->reason != NULL ? command->reason : "");
-    setup->reload(setup->reload_arg, on_reloaded, question);
+        async->reason, sizeof async->reason, "%s", command->reason != NULL ? command->reason : "");
+    setup->reload(setup->reload_arg, on_reload_done, async);
 }

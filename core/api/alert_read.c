@@ -10,11 +10,11 @@
 #include <string.h>
 #include <strings.h>
 
-#define RIGHT_ONE "{\"status\":\"down\",\"node\":\"server01\",\"text\":\"why\"}"
+#define EXAMPLE_ALERT "{\"status\":\"down\",\"node\":\"server01\",\"text\":\"why\"}"
 
-/* ---- Words ------------------------------------------------------------------------------ */
+/* ---- Status words, host names and times -------------------------------------------------- */
 
-static void alert_read_copy(char *to, size_t size, const char *text)
+static void copy_trimmed(char *to, size_t size, const char *text)
 {
     size_t len;
 
@@ -23,12 +23,13 @@ static void alert_read_copy(char *to, size_t size, const char *text)
     for (len = strlen(to); len > 0 && strchr(" \t\r\n", to[len - 1]) != NULL; len--) {
         to[len - 1] = '\0';
     }
-    text_plain(to, "");
+    text_replace_controls(to, "");
 }
 
-/* PRTG says more than the state: "Down (was: Up)", "Down ended (now: Up)", "Paused (paused by
- * user)". But "Down (Acknowledged)" and "Down (Partial)" are states of their own. */
-static void leave_state(char *word)
+/* Strips PRTG's suffixes from a status in place: "Down (was: Up)", "Down ended (now: Up)",
+ * "Paused (paused by user)". "Down (Acknowledged)" and "Down (Partial)" are distinct states, and
+ * are kept. */
+static void strip_prtg_suffix(char *word)
 {
     static const char ended[] = " ended (now: ";
     const char *now = strcasestr(word, ended);
@@ -47,7 +48,7 @@ static void leave_state(char *word)
     }
 }
 
-bool alert_read_status(const char *text, enum alert_status *status)
+bool alert_parse_status(const char *text, enum alert_status *status)
 {
     static const struct {
         const char *word;
@@ -88,8 +89,8 @@ bool alert_read_status(const char *text, enum alert_status *status)
     char word[64];
     size_t i;
 
-    alert_read_copy(word, sizeof word, text);
-    leave_state(word);
+    copy_trimmed(word, sizeof word, text);
+    strip_prtg_suffix(word);
     for (i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (strcasecmp(words[i].word, word) == 0) {
             *status = words[i].status;
@@ -100,25 +101,25 @@ bool alert_read_status(const char *text, enum alert_status *status)
     return strncasecmp(word, "down (", 6) == 0 || alert_is_placeholder(word);
 }
 
-/* A template that is tried out sends them as they stand. */
+/* A monitoring system that tests its message template sends the placeholders unexpanded. */
 bool alert_is_placeholder(const char *text)
 {
     return (text[0] == '%' && isalpha((unsigned char)text[1])) || strncmp(text, "${", 2) == 0;
 }
 
-/* "server01.example.com" is server01, unless that has a domain too. */
-static bool is_host(const char *host, size_t len, const char *known)
+/* Compares a host name with `known`. "server01.example.com" matches "server01", but a `known` that
+ * has a domain must match exactly. */
+static bool is_same_host(const char *host, size_t len, const char *known)
 {
     size_t known_len = strlen(known);
 
     if (known_len == 0 || len < known_len || strncasecmp(host, known, known_len) != 0) {
         return false;
     }
-    return len == known_len ||
-           (len > known_len && host[known_len] == '.' && strpbrk(known, ".:") == NULL);
+    return len == known_len || (host[known_len] == '.' && strpbrk(known, ".:") == NULL);
 }
 
-int alert_read_node(const char *text, const struct site *site)
+int alert_find_node(const char *text, const struct site *site)
 {
     const char *host = strstr(text, "://");
     size_t len;
@@ -139,19 +140,21 @@ int alert_read_node(const char *text, const struct site *site)
         len = strcspn(host, ipv6 ? "/ \t\r\n" : ":/ \t\r\n");
     }
     for (i = 0; i < site->n_nodes; i++) {
-        if (is_host(host, len, site->node[i].name) || is_host(host, len, site->node[i].address)) {
+        if (is_same_host(host, len, site->node[i].name) ||
+            is_same_host(host, len, site->node[i].address)) {
             return i;
         }
     }
     return GROUP_NOBODY;
 }
 
-/* 0: it is none, or the year 1, as Alertmanager writes "not yet". */
-static int64_t read_time(const char *text)
+/* Parses an RFC 3339 time. Returns 0 if it is invalid, or in the year 1, which Alertmanager uses
+ * for "not yet". */
+static int64_t parse_alert_time(const char *text)
 {
     int64_t wall_ms;
 
-    return datetime_sent(text, &wall_ms) ? wall_ms : 0;
+    return datetime_parse_rfc3339(text, &wall_ms) ? wall_ms : 0;
 }
 
 /* ---- Fields ----------------------------------------------------------------------------- */
@@ -166,7 +169,8 @@ enum field {
     FIELDS
 };
 
-/* What the senders call them; the first that is there and says anything counts. */
+/* The field names that monitoring systems use for each part of an alert. The first non-empty field
+ * is used. */
 static const char *const field_names[FIELDS][12] = {
     [STATUS] = {"status", "laststatus", "state", "event_type", "notification_type", "ActionType"},
     [NODE] =
@@ -178,53 +182,8 @@ static const char *const field_names[FIELDS][12] = {
     [BY] = {"source", "by"},
 };
 
-typedef const char *value_fn(const void *from, const char *name);
-
-static const char *alert_read_find(value_fn *value, const void *from, enum field field)
-{
-    int i;
-
-    for (i = 0; i < 12 && field_names[field][i] != NULL; i++) {
-        const char *text = value(from, field_names[field][i]);
-
-        if (text != NULL && text[0] != '\0') {
-            return text;
-        }
-    }
-    return "";
-}
-
-/* A server may be named in several ways, and in some of them as another system knows it. */
-static int alert_read_find_node(value_fn *value, const void *from, const struct site *site)
-{
-    int i, node = GROUP_NOBODY;
-
-    for (i = 0; i < 12 && node == GROUP_NOBODY && field_names[NODE][i] != NULL; i++) {
-        const char *text = value(from, field_names[NODE][i]);
-
-        node = text != NULL ? alert_read_node(text, site) : GROUP_NOBODY;
-    }
-    return node;
-}
-
-/* Who says "node" means one of ours. */
-static enum baton_err check_node(
-    value_fn *value, const void *from, const struct site *site, struct baton_error *error)
-{
-    const char *text = value(from, "node");
-    char known[256];
-
-    if (text == NULL || text[0] == '\0' || alert_read_node(text, site) != GROUP_NOBODY) {
-        return BATON_OK;
-    }
-    return baton_fail(
-        error, BATON_NOT_FOUND,
-        "group \"%s\" has no node \"%.64s\"; it has: %s. For an alarm about the service, name no "
-        "node",
-        site->group, text, names_list(NODES_OF(site), known, sizeof known));
-}
-
-static const char *json_value(const void *from, const char *name)
+/* Returns the member `name` of `from`, ignoring case; NULL if it is missing or not a string. */
+static const char *get_json_string_ignoring_case(const json_t *from, const char *name)
 {
     const char *key;
     json_t *value;
@@ -238,8 +197,54 @@ static const char *json_value(const void *from, const char *name)
     return NULL;
 }
 
-/* What names a server is a text. If not, the alarm would be one of the service itself. */
-static enum baton_err check_names(const json_t *object, struct baton_error *error)
+static const char *find_alert_field_value(const json_t *from, enum field field)
+{
+    int i;
+
+    for (i = 0; i < 12 && field_names[field][i] != NULL; i++) {
+        const char *text = get_json_string_ignoring_case(from, field_names[field][i]);
+
+        if (text != NULL && text[0] != '\0') {
+            return text;
+        }
+    }
+    return "";
+}
+
+/* Returns the first node of the group that one of the alert's host fields names. Some of those
+ * fields may hold names that Baton does not know. */
+static int find_alert_node(const json_t *from, const struct site *site)
+{
+    int i, node = GROUP_NOBODY;
+
+    for (i = 0; i < 12 && node == GROUP_NOBODY && field_names[NODE][i] != NULL; i++) {
+        const char *text = get_json_string_ignoring_case(from, field_names[NODE][i]);
+
+        node = text != NULL ? alert_find_node(text, site) : GROUP_NOBODY;
+    }
+    return node;
+}
+
+/* Checks that the alert's field "node", if present, names a node of the group. */
+static enum baton_err check_alert_node_field(
+    const json_t *from, const struct site *site, struct baton_error *error)
+{
+    const char *text = get_json_string_ignoring_case(from, "node");
+    char known[256];
+
+    if (text == NULL || text[0] == '\0' || alert_find_node(text, site) != GROUP_NOBODY) {
+        return BATON_OK;
+    }
+    return baton_fail(
+        error, BATON_NOT_FOUND,
+        "group \"%s\" has no node \"%.64s\"; it has: %s. For an alarm about the service, name no "
+        "node",
+        site->group, text, names_join_with_commas(NODES_OF(site), known, sizeof known));
+}
+
+/* Checks that all host fields of an alert are strings. Any other type would be ignored, and the
+ * alert would then apply to the whole service. */
+static enum baton_err check_host_field_types(const json_t *object, struct baton_error *error)
 {
     const char *key;
     json_t *value;
@@ -252,8 +257,8 @@ static enum baton_err check_names(const json_t *object, struct baton_error *erro
                 !json_is_null(value)) {
                 return baton_fail(
                     error, BATON_INVALID,
-                    "\"%.32s\" must be a text, the name or the address of a server. "
-                    "Example: " RIGHT_ONE,
+                    "\"%.32s\" must be a string: the name or the address of a server. "
+                    "Example: " EXAMPLE_ALERT,
                     key);
             }
         }
@@ -261,36 +266,36 @@ static enum baton_err check_names(const json_t *object, struct baton_error *erro
     return BATON_OK;
 }
 
-/* One alarm that says all of itself: flat JSON, or a form. */
-static enum baton_err read_flat(
-    value_fn *value, const void *from, const struct site *site, struct alert_list *out,
-    struct baton_error *error)
+/* Parses a single alert from a flat JSON object or from form fields. */
+static enum baton_err parse_flat_alert(
+    const json_t *from, const struct site *site, struct alert_list *out, struct baton_error *error)
 {
     struct alert_read *alert = calloc(1, sizeof *alert);
-    const char *status = alert_read_find(value, from, STATUS);
+    const char *status = find_alert_field_value(from, STATUS);
 
     out->alert = alert;
     out->count = 1;
-    if (status[0] == '\0' || !alert_read_status(status, &alert->status)) {
+    if (!alert_parse_status(status, &alert->status)) {
         return baton_fail(
             error, BATON_INVALID,
             "%s%.40s%s: \"status\" must be down or clear, or what your monitoring system calls "
-            "them. Example: " RIGHT_ONE,
+            "them. Example: " EXAMPLE_ALERT,
             status[0] != '\0' ? "status \"" : "no status", status, status[0] != '\0' ? "\"" : "");
     }
-    if (check_node(value, from, site, error) != BATON_OK) {
+    if (check_alert_node_field(from, site, error) != BATON_OK) {
         return BATON_NOT_FOUND;
     }
-    alert->node = alert_read_find_node(value, from, site);
-    if (alert->node == GROUP_NOBODY && alert_is_placeholder(alert_read_find(value, from, NODE))) {
-        status = alert_read_find(value, from, NODE); /* or it would be one of the service itself */
+    alert->node = find_alert_node(from, site);
+    if (alert->node == GROUP_NOBODY && alert_is_placeholder(find_alert_field_value(from, NODE))) {
+        /* Ignore an alert whose host is a placeholder, or it would apply to the whole service. */
+        status = find_alert_field_value(from, NODE);
         alert->status = ALERT_NEITHER;
     }
-    alert_read_copy(alert->said, sizeof alert->said, status);
-    alert_read_copy(alert->name, sizeof alert->name, alert_read_find(value, from, NAME));
-    alert_read_copy(alert->text, sizeof alert->text, alert_read_find(value, from, TEXT));
-    alert_read_copy(alert->by, sizeof alert->by, alert_read_find(value, from, BY));
-    alert->since_ms = read_time(alert_read_find(value, from, SINCE));
+    copy_trimmed(alert->raw_status, sizeof alert->raw_status, status);
+    copy_trimmed(alert->name, sizeof alert->name, find_alert_field_value(from, NAME));
+    copy_trimmed(alert->text, sizeof alert->text, find_alert_field_value(from, TEXT));
+    copy_trimmed(alert->by, sizeof alert->by, find_alert_field_value(from, BY));
+    alert->since_ms = parse_alert_time(find_alert_field_value(from, SINCE));
     return BATON_OK;
 }
 
@@ -298,22 +303,9 @@ static enum baton_err read_flat(
 
 #define FORM_FIELDS_MAX 64
 
-struct form {
-    int count;
-    const char *name[FORM_FIELDS_MAX], *value[FORM_FIELDS_MAX];
-    char *text; /* both point into it */
-};
-
-static int hex(char digit)
-{
-    return isdigit((unsigned char)digit)    ? digit - '0'
-           : isxdigit((unsigned char)digit) ? tolower((unsigned char)digit) - 'a' + 10
-                                            : -1;
-}
-
-/* In place. A '%' that begins no number stands for itself: PRTG does not encode what it fills in.
- */
-static void decode(char *text)
+/* Decodes URL encoding in place. A '%' without two hex digits is kept, because PRTG does not encode
+ * the values that it substitutes. */
+static void decode_url(char *text)
 {
     char *to = text;
 
@@ -322,67 +314,60 @@ static void decode(char *text)
         if (*text == '+') {
             *to = ' ';
         }
-        if (*text == '%' && hex(text[1]) >= 0 && hex(text[2]) >= 0 &&
-            hex(text[1]) * 16 + hex(text[2]) != 0) {
-            *to = (char)(hex(text[1]) * 16 + hex(text[2]));
+        if (*text == '%' && isxdigit((unsigned char)text[1]) && isxdigit((unsigned char)text[2]) &&
+            strncmp(text, "%00", 3) != 0) {
+            *to = (char)strtol((char[]){text[1], text[2], '\0'}, NULL, 16);
             text += 2;
         }
     }
     *to = '\0';
 }
 
-static const char *form_value(const void *from, const char *name)
-{
-    const struct form *form = from;
-    int i;
-
-    for (i = 0; i < form->count; i++) {
-        if (strcasecmp(form->name[i], name) == 0) {
-            return form->value[i];
-        }
-    }
-    return NULL;
-}
-
-static enum baton_err read_form(
+/* Parses an alert from form fields. If a field is repeated, its first value counts. */
+static enum baton_err parse_form_alert(
     const char *body, size_t len, const struct site *site, struct alert_list *out,
     struct baton_error *error)
 {
-    struct form form = {.text = strndup(body, len)};
-    char *pair, *rest = form.text;
+    json_t *form = json_object();
+    char *text = strndup(body, len), *rest = text, *name;
     enum baton_err err;
+    int count = 0;
 
-    while ((pair = strsep(&rest, "&")) != NULL && form.count < FORM_FIELDS_MAX) {
-        char *value = strchr(pair, '=');
+    while ((name = strsep(&rest, "&")) != NULL && count < FORM_FIELDS_MAX) {
+        char *value = strchr(name, '=');
 
         if (value != NULL) {
             *value++ = '\0';
-            decode(pair);
-            decode(value);
-            form.name[form.count] = pair + strspn(pair, " \t\r\n");
-            form.value[form.count++] = value;
+            decode_url(name);
+            decode_url(value);
+            name += strspn(name, " \t\r\n");
+            if (get_json_string_ignoring_case(form, name) == NULL) {
+                json_object_set_new_nocheck(form, name, json_string_nocheck(value));
+            }
+            count++;
         }
     }
-    err = read_flat(form_value, &form, site, out, error);
-    free(form.text);
+    err = parse_flat_alert(form, site, out, error);
+    json_decref(form);
+    free(text);
     return err;
 }
 
 /* ---- Alertmanager ----------------------------------------------------------------------- */
 
-static void name_it(struct alert_read *alert, json_t *from, const json_t *labels)
+static void build_alert_name(struct alert_read *alert, json_t *from, const json_t *labels)
 {
     const char *name = json_string_value(json_object_get(labels, "alertname"));
-    const char *print = json_string_value(json_object_get(from, "fingerprint"));
+    const char *fingerprint = json_string_value(json_object_get(from, "fingerprint"));
 
-    /* One rule makes an alarm for each set of labels: the fingerprint tells them apart. */
+    /* An Alertmanager rule fires once per label set; the fingerprint tells these alerts apart. */
     snprintf(
         alert->name, sizeof alert->name, "%.46s%s%.16s", name != NULL ? name : "",
-        print != NULL ? "#" : "", print != NULL ? print : "");
-    text_plain(alert->name, "");
+        fingerprint != NULL ? "#" : "", fingerprint != NULL ? fingerprint : "");
+    text_replace_controls(alert->name, "");
 }
 
-static enum baton_err read_one(
+static enum baton_err parse_alertmanager_alert(
     json_t *from, const struct site *site, struct alert_read *alert, struct baton_error *error)
 {
     const char *status = json_string_value(json_object_get(from, "status"));
@@ -390,30 +375,27 @@ static enum baton_err read_one(
     json_t *annotations = json_object_get(from, "annotations");
     const char *since;
 
-    if (status == NULL || !alert_read_status(status, &alert->status) || !json_is_object(labels)) {
+    if (status == NULL || !alert_parse_status(status, &alert->status) || !json_is_object(labels)) {
         return baton_fail(
             error, BATON_INVALID,
             "each of \"alerts\" needs a \"status\", firing or resolved, and \"labels\", as in the "
             "webhook of Alertmanager, version 4");
     }
-    if (check_names(labels, error) != BATON_OK) {
+    if (check_host_field_types(labels, error) != BATON_OK) {
         return BATON_INVALID;
     }
-    alert_read_copy(alert->said, sizeof alert->said, status);
-    alert_read_copy(alert->by, sizeof alert->by, "Alertmanager");
-    name_it(alert, from, labels);
-    alert->node = alert_read_find_node(json_value, labels, site);
-    if (json_is_object(annotations)) {
-        alert_read_copy(
-            alert->text, sizeof alert->text, alert_read_find(json_value, annotations, TEXT));
-    }
+    copy_trimmed(alert->raw_status, sizeof alert->raw_status, status);
+    copy_trimmed(alert->by, sizeof alert->by, "Alertmanager");
+    build_alert_name(alert, from, labels);
+    alert->node = find_alert_node(labels, site);
+    copy_trimmed(alert->text, sizeof alert->text, find_alert_field_value(annotations, TEXT));
     since = json_string_value(
         json_object_get(from, alert->status == ALERT_CLEAR ? "endsAt" : "startsAt"));
-    alert->since_ms = since != NULL ? read_time(since) : 0;
+    alert->since_ms = since != NULL ? parse_alert_time(since) : 0;
     return BATON_OK;
 }
 
-static enum baton_err read_alertmanager(
+static enum baton_err parse_alertmanager_list(
     json_t *alerts, const struct site *site, struct alert_list *out, struct baton_error *error)
 {
     size_t i, count = json_array_size(alerts);
@@ -421,27 +403,28 @@ static enum baton_err read_alertmanager(
 
     if (!json_is_array(alerts)) {
         return baton_fail(
-            error, BATON_INVALID, "\"alerts\" must be a list; one alarm alone is " RIGHT_ONE);
+            error, BATON_INVALID,
+            "\"alerts\" must be a list; a single alarm looks like " EXAMPLE_ALERT);
     }
     if (count > ALERT_READ_MAX) {
         return baton_fail(
             error, BATON_LIMIT,
-            "%zu alarms at once are more than %d: set max_alerts of the webhook, and send here "
-            "only those about this service",
+            "%zu alarms in one message are more than %d: set max_alerts of the webhook, and send "
+            "only the alarms about this service",
             count, ALERT_READ_MAX);
     }
     out->alert = calloc(count + 1, sizeof out->alert[0]);
     for (i = 0; i < count && err == BATON_OK; i++) {
-        err = read_one(json_array_get(alerts, i), site, &out->alert[i], error);
+        err = parse_alertmanager_alert(json_array_get(alerts, i), site, &out->alert[i], error);
     }
     out->count = (int)count;
     return err;
 }
 
-/* ---- Any -------------------------------------------------------------------------------- */
+/* ---- Any format ------------------------------------------------------------------------ */
 
-/* Many senders have numbers for their alarms: {"AlertID":17}. */
-static void write_numbers(json_t *object)
+/* Converts integer values to strings. Many senders use numeric alert IDs: {"AlertID":17}. */
+static void convert_integers_to_strings(json_t *object)
 {
     const char *key;
     json_t *value;
@@ -456,7 +439,7 @@ static void write_numbers(json_t *object)
     }
 }
 
-static enum baton_err read_json(
+static enum baton_err parse_json_body(
     const char *body, size_t len, const struct site *site, struct alert_list *out,
     struct baton_error *error)
 {
@@ -467,23 +450,24 @@ static enum baton_err read_json(
 
     if (root == NULL) {
         return baton_fail(
-            error, BATON_INVALID, "this is not JSON: line %d: %s. Example: " RIGHT_ONE, where.line,
-            where.text);
+            error, BATON_INVALID, "this is not JSON: line %d: %s. Example: " EXAMPLE_ALERT,
+            where.line, where.text);
     }
     if (!json_is_object(root)) {
-        err = baton_fail(error, BATON_INVALID, "an alarm is an object: " RIGHT_ONE);
+        err =
+            baton_fail(error, BATON_INVALID, "an alarm must be a JSON object, like " EXAMPLE_ALERT);
     } else if (alerts != NULL) {
-        err = read_alertmanager(alerts, site, out, error);
+        err = parse_alertmanager_list(alerts, site, out, error);
     } else {
-        write_numbers(root);
-        err = check_names(root, error);
-        err = err == BATON_OK ? read_flat(json_value, root, site, out, error) : err;
+        convert_integers_to_strings(root);
+        err = check_host_field_types(root, error);
+        err = err == BATON_OK ? parse_flat_alert(root, site, out, error) : err;
     }
     json_decref(root);
     return err;
 }
 
-enum baton_err alert_read_body(
+enum baton_err alert_parse_body(
     const char *type, const char *body, size_t len, const struct site *site, struct alert_list *out,
     struct baton_error *error)
 {
@@ -498,12 +482,13 @@ enum baton_err alert_read_body(
         space++;
     }
     if (space == len) {
-        return baton_fail(error, BATON_INVALID, "the message is empty. Example: " RIGHT_ONE);
+        return baton_fail(error, BATON_INVALID, "the message is empty. Example: " EXAMPLE_ALERT);
     }
-    /* Some senders call everything a form, or nothing at all. */
+    /* Some monitoring systems label a JSON body as a form, or send no Content-Type. */
     json = body[space] == '{' || body[space] == '[' ||
            (type != NULL && strncasecmp(type, "application/json", 16) == 0);
-    err = json ? read_json(body, len, site, out, error) : read_form(body, len, site, out, error);
+    err = json ? parse_json_body(body, len, site, out, error)
+               : parse_form_alert(body, len, site, out, error);
     if (err != BATON_OK) {
         alert_list_free(out);
     }

@@ -1,58 +1,58 @@
-/* What monitoring systems send when something is down, or well again, read into one form.
+/* Parses the alert and recovery messages of monitoring systems into one structure.
  *
- *   Alertmanager   its webhook, version 4 (Grafana sends the same):
- * {"alerts":[{"status":"firing",…}]} PRTG           "Execute HTTP Action": a form,
- * status=%laststatus&host=%host&… SolarWinds     "Send a GET or POST Request": a form, or flat JSON
- *   anything else  {"status":"down","node":"server01","text":"…"}, or the same as a form
+ *   Alertmanager  webhook version 4, also sent by Grafana: {"alerts":[{"status":"firing",…}]}
+ *   PRTG          "Execute HTTP Action": a form, status=%laststatus&host=%host&…
+ *   SolarWinds    "Send a GET or POST Request": a form, or flat JSON
+ *   others        {"status":"down","node":"server01","text":"…"}, or the same as a form
  *
- * Pure: it makes no system call, keeps nothing and decides nothing. A server that the alarm names
- * is looked for among the group's nodes, by name or address; what is none of them is the service.
- */
+ * The parser makes no system call and keeps no state. The alert's host is matched against the
+ * names and addresses of the group's nodes. An alert that matches no node applies to the whole
+ * service. */
 #ifndef BATON_API_ALERT_READ_H
 #define BATON_API_ALERT_READ_H
 
 #include "base/error.h"
 #include "engine/policy/policy.h"
 
-#define ALERT_READ_MAX 256 /* in one message */
+#define ALERT_READ_MAX 256 /* maximum number of alerts in one message */
 
 enum alert_status {
     ALERT_CLEAR = 0,
     ALERT_DOWN,
-    ALERT_NEITHER /* "Warning", "Paused", a test of the template … */
+    ALERT_NEITHER /* ignored status: "Warning", "Paused", a template test */
 };
 
 struct alert_read {
     enum alert_status status;
-    char said[32]; /* the status as it was sent */
-    int node;      /* or GROUP_NOBODY: it speaks of the service */
-    char by[24];   /* "Alertmanager" …; "" where it doesn't say */
+    char raw_status[32]; /* the alert's status text as received */
+    int node;            /* node index; GROUP_NOBODY: the whole service */
+    char by[24];         /* sender, such as "Alertmanager"; "" if not given */
     char name[GROUP_NAME_MAX];
     char text[GROUP_TEXT_MAX / 2];
-    int64_t since_ms; /* wall time; 0: it does not say */
+    int64_t since_ms; /* wall-clock time at which the alert's status changed, or 0 */
 };
 
 struct alert_list {
     int count;
-    struct alert_read *alert; /* freed by alert_list_free */
+    struct alert_read *alert; /* array of parsed alerts; freed by alert_list_free */
 };
 
-/* Read a message. `type` is its Content-Type, NULL or "" where it has none: then it is told by its
- * first letter. BATON_INVALID with what is wrong and how a right one looks, BATON_LIMIT where there
- * are too many. An Alertmanager that says nothing of any alarm is fine: none. */
-enum baton_err alert_read_body(
+/* Parses a request body into a list of alerts. `type` is the Content-Type, or NULL; a body that
+ * begins with '{' or '[' is always JSON. Returns BATON_INVALID with an example of a valid alert, or
+ * BATON_LIMIT if there are too many alerts. An empty Alertmanager list is valid. */
+enum baton_err alert_parse_body(
     const char *type, const char *body, size_t len, const struct site *site, struct alert_list *out,
     struct baton_error *error);
 void alert_list_free(struct alert_list *list);
 
-/* A status in words. False: it is no word that we know. */
-bool alert_read_status(const char *text, enum alert_status *status);
+/* Parses a status word such as "firing" or "resolved". Returns false if the word is unknown. */
+bool alert_parse_status(const char *text, enum alert_status *status);
 
-/* "%host", "${N=SwisEntity;M=IP_Address}": what the sender should have filled in. */
+/* Returns true for an unexpanded template variable: "%host", "${N=SwisEntity;M=IP_Address}". */
 bool alert_is_placeholder(const char *text);
 
-/* The node that `text` names: by its name, also with a domain, by its address, or by either with a
- * port or in a URL. GROUP_NOBODY where it is none. */
-int alert_read_node(const char *text, const struct site *site);
+/* Returns the index of the node that `text` names, or GROUP_NOBODY. Accepts the node's name (with
+ * or without a domain) or its address, also with a port or inside a URL. */
+int alert_find_node(const char *text, const struct site *site);
 
 #endif

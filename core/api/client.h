@@ -1,10 +1,9 @@
-/* The inside of control: one client, and what its requests become.
+/* Internal interface of the control API: the state of one request, and the helpers of its handler.
  *
- * api/ takes a request and sends its answer. command.c reads its keys, queries.c and actions.c
- * answer it, control_wait.c follows a move for those who wait for its end, control_json.c says what
- * groups, moves and policies look like in JSON. control_peers.c has what all of this is where there
- * is a Baton on every node.
- */
+ * http/ receives a request and sends the response. command.c parses the parameters; queries.c and
+ * actions.c are the handlers. control_wait.c defers a response until a move has ended.
+ * status/control_json.c converts groups, moves and policies to JSON, and status/control_peers.c
+ * adds the cases of peer mode. */
 #ifndef BATON_API_CLIENT_H
 #define BATON_API_CLIENT_H
 
@@ -17,56 +16,58 @@
 #include <stdbool.h>
 
 struct event;
-struct control_client;
 struct evhttp_request;
 
-/* What a client waits for: a move, or a record. */
+/* State of a client whose response is deferred until a move ends or a journal record is written. */
 struct control_wait {
-    const struct controller *controller; /* NULL: none */
+    const struct controller *controller; /* of the awaited group; NULL if not waiting */
     int64_t move_id;
     int64_t began_ms;
-    int next_step;      /* steps before this one have been told */
-    struct event *gone; /* armed when the plan has left its slot without a last word */
-    /* Made by another node's Baton: `gone` looks now and then. */
-    bool drill; /* two moves; its own notice is the last word */
-    bool passed_on, answered;
-    int wanted, from; /* nodes, or GROUP_NOBODY */
-    int64_t epoch;    /* when it was asked for */
-    int64_t until_ms; /* and no longer */
-    bool in_store;    /* a pause or resume that is being put into the store, for all */
-    /* No move, but an order that is done already: */
-    json_t *answer; /* for when the journal has the record `record_seq` */
+    int next_step; /* first step of the move not yet reported to the client */
+    /* Timer that fires if a move ends without its completion notice. If another peer executes the
+     * move, it polls for the end instead. */
+    struct event *timer;
+    bool drill;               /* the client awaits a drill's failover and failback */
+    bool forwarded, accepted; /* a move was forwarded to another peer; that peer accepted it */
+    int wanted, from;         /* the move's target and source node, or GROUP_NOBODY */
+    int64_t epoch;            /* the group's epoch when the move was requested */
+    int64_t until_ms;         /* deadline for a move that was forwarded to another peer */
+    bool in_store;            /* a pause or resume is being written to etcd */
+    /* Fields for delaying the response to a command without a move until it is in the journal. */
+    json_t *answer; /* response to send once record `record_seq` is in the journal */
     int64_t record_seq;
-    bool quiet; /* a pause: nor before what was under way has ended */
-    bool tells; /* that is told at once */
+    bool awaits_idle;  /* the response to a pause also waits for the running move to end */
+    bool reports_move; /* a pause request gets a progress line that names the running move */
 };
 
-/* A question to the journal, or a reload, under way. It can outlive control: then
- * its `client` is NULL and the answer is thrown away. */
-struct control_question {
+/* A pending journal query or reload. It may outlive `struct control`; `client` is then NULL and the
+ * result is discarded. */
+struct control_async {
     struct control_client *client;
-    const struct control_setup *setup;    /* valid only if a reload succeeded: then control lives */
-    char by[256], reason[GROUP_TEXT_MAX]; /* of a reload: who wants it, and why */
+    /* May be used only after a successful configuration reload; otherwise `struct control` may have
+     * been freed. */
+    const struct control_setup *setup;
+    char by[256], reason[GROUP_TEXT_MAX]; /* who requested the reload, and why */
 };
 
-/* One request, until it is answered. */
+/* State of one API request, from its arrival until its response is sent. */
 struct control_client {
     struct control *control;
-    struct evhttp_request *request; /* NULL: it is answered */
-    bool streams;                   /* lines have been sent before the answer */
-    struct event *answered;         /* frees the client, from the loop: it is in use until then */
+    struct evhttp_request *request; /* NULL once the response is sent */
+    bool streams;                   /* progress lines were already streamed to the HTTP client */
+    struct event *free_event;       /* frees this API client later, from the event loop */
     bool may_act;
-    char who[64]; /* "root", "uid 1000", the name of a token */
-    char via[96]; /* "socket", "API from 10.0.0.5" */
+    char who[64]; /* user name: "root", "uid 1000", or the name of a token */
+    char via[96]; /* origin of the request: "socket", "API from 10.0.0.5" */
     struct control_wait wait;
-    struct control_question *question;
+    struct control_async *async;
     struct control_client *prev, *next;
 };
 
 struct control {
     struct control_setup setup;
     struct api *api;
-    struct health *health; /* NULL: there is no health address. */
+    struct health *health; /* load balancer health endpoint; NULL if not configured */
     struct tokens *tokens;
     struct control_client *clients;
     struct metrics *metrics;
@@ -74,165 +75,139 @@ struct control {
 
 /* ---- control.c ------------------------------------------------------------------------ */
 
-void control_say(struct control *control, enum world_level level, const char *text);
+void control_log(struct control *control, enum world_level level, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
-/* The group of that name; NULL with an error that names those that there are. */
-struct controller *control_find(
+/* Returns the controller of the named group, or NULL with an error that lists the known groups. */
+struct controller *control_find_group(
+    const struct control *control, const char *name, struct baton_error *error);
+/* Like control_find_group, but sends the error as the client's response. */
+struct controller *control_require_group(struct control_client *client, const char *name);
+
+/* Returns true if the group's history can be queried from this daemon. That includes a group that
+ * is now assigned to another member of the controller pool, because this daemon may have run it
+ * before. */
+bool control_is_known_group(
     const struct control *control, const char *name, struct baton_error *error);
 
-/* Also true of one that another controller watches now: this one may have watched it before. */
-bool control_has_history(
-    const struct control *control, const char *name, struct baton_error *error);
-
-/* The answer, in one of its forms. `line` is taken; NULL: there is nothing more to say. */
+/* These three send the final response to an API request. control_send_ok steals the reference to
+ * `line`, a JSON object of extra keys or NULL. */
 void control_send_ok(struct control_client *client, json_t *line);
-void control_send_error(struct control_client *client, const char *code, const char *text);
-void control_send_failed(struct control_client *client, const struct baton_error *error);
+void control_send_error(struct control_client *client, enum baton_err code, const char *text);
+void control_send_baton_error(struct control_client *client, const struct baton_error *error);
 
-/* The answer comes later. */
-struct control_question *control_question_begin(struct control_client *client);
-/* Frees the question. Returns who asked, or NULL if control has ended since. */
-struct control_client *control_question_end(struct control_question *question);
+/* Marks an API client as waiting for a journal query or reload. Returns the callback's argument. */
+struct control_async *control_begin_async_request(struct control_client *client);
+/* Frees `async`. Returns the waiting client, or NULL if the API has been shut down meanwhile. */
+struct control_client *control_end_async_request(struct control_async *async);
 
-/* ---- api/call.c ----------------------------------------------------------------------- */
+/* ---- http/response.c ------------------------------------------------------------------- */
 
-/* A line before the answer, and the answer. Both take the reference. */
-void control_send(struct control_client *client, json_t *line);
-void control_answer(struct control_client *client, json_t *answer);
-const char *api_header(struct evhttp_request *request, const char *name); /* NULL: it has none */
-
-/* ---- control_alert.c ------------------------------------------------------------------ */
-
-/* What monitoring systems have said: {"down":"nothing|failover","clear":"nothing|failback",
- * "standing":[{"node":NODE|null,"name","by","for_ms"}],"wanted":null|"failover|failback",
- * "last":null|{"text","result","for_ms"}}. */
-json_t *control_json_alerts(const struct group *group);
+/* Send an API client a progress line, or the final response. Both steal the JSON reference. */
+void control_send_progress(struct control_client *client, json_t *line);
+void control_send_response(struct control_client *client, json_t *answer);
+const char *api_get_header(struct evhttp_request *request, const char *name); /* NULL if missing */
 
 /* ---- control_wait.c ------------------------------------------------------------------- */
 
-/* What is waited for: `wanted`, or GROUP_NOBODY for any other node, gets what its owner has. */
-void control_wait_note(
+/* Makes an API client wait until the group has moved to node `wanted` (GROUP_NOBODY: any other). */
+void control_wait_init_for_move(
     struct control_client *client, const struct controller *controller, int wanted);
-/* Follow the handover that `controller` has just begun, to its end. */
-void control_wait_begin(struct control_client *client, const struct controller *controller);
-/* `line`: the news as JSON, borrowed. */
-void control_wait_news(
-    struct control_client *client, const struct controller *controller,
-    const struct group_record *news, json_t *line);
-/* The client waits for a drill, which is two moves. */
-void control_wait_drill(struct control_client *client, const struct controller *controller);
-void control_wait_end(struct control_client *client);
-/* Answer {"ok":true} with the keys of `answer` (NULL: none; takes the reference) when the journal
- * has what the group has just been told: from then on it holds, whatever happens to this daemon.
- * Where the journal can't have it, "warning" says so. */
-void control_wait_record(
+/* Defers the response until the move that `controller` has just begun has ended. */
+void control_wait_for_move(struct control_client *client, const struct controller *controller);
+/* Passes a group's event record to an API client that awaits a move. `line` is the record as JSON,
+ * borrowed. */
+void control_wait_on_group_event(
+    struct control_client *client, const struct group_record *record, json_t *line);
+/* Defers the API response until a drill's failover and failback have both ended. */
+void control_wait_for_drill(struct control_client *client, const struct controller *controller);
+void control_wait_reset(struct control_client *client);
+/* Sends {"ok":true} plus the keys of `answer` (may be NULL; the reference is stolen) once the
+ * command is in the journal, and so survives a restart. If the journal can't be written, the
+ * response has a "warning". */
+void control_wait_for_journal(
     struct control_client *client, const struct controller *controller, json_t *answer);
-/* The same for a pause, which begins when the move that is under way has ended: if `tells`, that
- * one is named at once, by a line of its own. */
-void control_wait_pause(
-    struct control_client *client, const struct controller *controller, json_t *answer, bool tells);
-/* The journal has records of the group, or not: `why_not`, else NULL. */
-void control_wait_recorded(
+/* Like control_wait_for_journal, but also waits for the running move, because a pause begins only
+ * after it. If `reports_move` is set, a progress line names that move at once. */
+void control_wait_for_pause(
+    struct control_client *client, const struct controller *controller, json_t *answer,
+    bool reports_move);
+/* Handles the result of a journal write for the group. `why_not` is the error, or NULL. */
+void control_wait_on_journal_write(
     struct control_client *client, const struct controller *controller, const char *why_not);
-/* The answer. */
-void control_wait_verdict(struct control_client *client, bool completed, const char *text);
+/* Sends the result of a move to the API client that was waiting for it, and ends the wait. */
+void control_wait_send_result(struct control_client *client, bool completed, const char *text);
 
 /* ---- control_peers.c ------------------------------------------------------------------ */
 
-/* Was a move that was accepted passed on, to be made by another node's Baton? Then it is answered:
- * {"passed_on":true,"decides":NODE|null}; or followed, if the client waits: until a node is
- * active under a new epoch, it is refused, or its time is over. `plan_before`: the id of the
- * group's plan 0 before the command; `to`: a node, NULL: any other. */
-bool control_peers_move(
-    struct control_client *client, const struct controller *controller, int64_t plan_before,
+/* If an accepted move was forwarded to another peer, handles the response (see control.h) and
+ * returns true. `previous_move_id` is the group's move ID before the command. `to` is the target
+ * node, or NULL for any other node. */
+bool control_respond_if_move_forwarded(
+    struct control_client *client, const struct controller *controller, int64_t previous_move_id,
     const char *to, bool wait);
-/* Has a move that this Baton began gone over to the target's own one, which makes the rest of it?
- * Then that one is followed. */
-bool control_peers_took_over(struct control_client *client);
-/* The same for a pause or a resume. */
-bool control_peers_simple(
+/* If the target node's batond has taken over a move that this batond began, starts polling for the
+ * end of that move and returns true. */
+bool control_wait_for_peer_takeover(struct control_client *client);
+/* If a pause or resume must first be written to etcd, defers the response and returns true. */
+bool control_wait_for_etcd_write(
     struct control_client *client, const struct controller *controller, enum group_command what);
-/* What came of it. */
-void control_peers_put(struct control_client *client, const struct group_record *news);
-void control_peers_news(
-    struct control_client *client, const struct group_record *news, json_t *line);
+/* Handles the result of writing a pause or resume to etcd. */
+void control_respond_after_etcd_write(
+    struct control_client *client, const struct group_record *record);
+void control_on_forwarded_move_event(
+    struct control_client *client, const struct group_record *record, json_t *line);
 
-/* null without peers, else
- * {"self","decides":NODE|null,"told":bool,"mine":bool,"stranger":bool,"alive":[NODE,…],
- * "promised_for_ms":N|null,"stale_ms":N|null,"blind":bool,
- * "lease":{"proven_for_ms":N|null,"renewals","failures","renewed_ago_ms":N|null,
+/* ---- control_json.c, and the files that it calls --------------------------------------------- */
+
+/* These functions convert the state of a group to JSON, and return a new reference. Times are RFC
+ * 3339 in UTC; keys that end in _ms are durations in milliseconds. Invalid UTF-8 is replaced by
+ * question marks. The key names are stable; openapi.json describes them in the schema Group
+ * and the schemas that it refers to. In peer mode a node also has "alive" (its batond is
+ * reporting) and "blocked", and another peer's values are those that it reported last. */
+json_t *control_json_group(const struct controller *controller, struct world *world);
+/* Returns the group's alert state: {"down":"nothing|failover","clear":"nothing|failback",
+ * "firing":[{"node":NODE|null,"name","by","for_ms"}],"wanted":null|"failover|failback",
+ * "last":null|{"text","result","for_ms"}}. */
+json_t *control_json_alerts(const struct group *group);
+/* Returns the state of peer mode, or JSON null without peers:
+ * {"self","owner":NODE|null,"has_snapshot":bool,"mine":bool,"unknown_owner":bool,"alive":[NODE,…],
+ * "consent_given_for_ms":N|null,"stale_ms":N|null,"service_unknown":bool,
+ * "lease":{"valid_for_ms":N|null,"renewals","failures","renewed_ago_ms":N|null,
  *          "store":TEXT|null,"error":TEXT|null,"refusal":TEXT|null},
  * "guardian":{"armed":bool,"stops_in_ms":N|null,"error":TEXT|null},
- * "failsafe":{"serves":bool,"asks":bool,"vouched_ago_ms":N|null,"error":TEXT|null,
+ * "failsafe":{"serves":bool,"requesting":bool,"consent_age_ms":N|null,"error":TEXT|null,
  *             "active_node":NODE|null,"asked_ago_ms":N|null}}.
- * `stale_ms`, `blind`, and `owner` and `asked_ago_ms` of failsafe: see struct controller_sight.
- * `self`: whose Baton answers. `decides`: whose Baton moves it; null: it is free, each Baton
- * decides for its own node. `stranger`: it is held by a node that is not configured. `told`: the
- * store has said something since the start. `refusal`: why nothing can be written to the store. */
-json_t *control_json_peers(const struct controller *controller, struct world *world);
-
-/* ---- control_drill.c ------------------------------------------------------------------- */
-
-/* Plan a drill for `at`, or with NULL take back the one that is planned; and answer. */
-void control_plan_drill(
-    struct control_client *client, struct controller *controller, const char *at, const char *by,
-    const char *reason);
-/* {"phase":"none|looks|there|stays|back","planned":null|{"at":TIME,"in_ms","why"},"last":null|{"time",
- * "for_ms","ok":bool,"there_ms":N|null,"back_ms":N|null,"text"}}. "phase": of the one under way:
- * the standby is looked at, it is moved there, stays for a while, is moved back. "there_ms" and
- * "back_ms": how long clients had no answer; null where that is not known. */
+ * For `stale_ms`, `service_unknown`, and failsafe's `active_node` and `asked_ago_ms`, see struct
+ * controller_peer_visibility. `self` is the responding node. `owner` owns the group; if null, each
+ * peer decides for its own node. `unknown_owner`: the owner is not a configured node.
+ * `has_snapshot`: etcd has delivered a snapshot since startup. `refusal`: why etcd rejects writes.
+ */
+json_t *control_peer_mode_status_to_json(const struct controller *controller, struct world *world);
+/* Returns the drill state: {"phase":"none|checking|failover|waiting|failback",
+ * "planned":null|{"at":TIME,"in_ms","why"},
+ * "last":null|{"time","for_ms","ok":bool,"failover_ms":N|null,"failback_ms":N|null,"text"}}.
+ * The phases are: checking the standby, moving to it, staying on it, moving back. "failover_ms" and
+ * "failback_ms" are the outages of the two moves, or null if unknown. */
 json_t *control_json_drill(const struct controller *controller, struct world *world);
-
-/* ---- control_json.c -------------------------------------------------------------------------- */
-
-/* The checks, and what they said: {"ok":bool,"at":TIME|null,"checks":[{"name","title",
- * "node":NODE|null,"outcome":"ok|fail|unknown","detail","advice":TEXT|null,"since":TIME|null,
- * ["for_ms"],["age_ms"]}]}.
- * "ok": each of them was asked, and is ok. "at": when one was asked last. "since": since when its
- * outcome is what it is; null: it was not asked yet. `baton preflight --json` has it too. */
+/* Returns the readiness checks and their results, also for `baton preflight --json`:
+ * {"ok":bool,"at":TIME|null,"checks":[{"name","title","node":NODE|null,"outcome":"ok|fail|unknown",
+ * "detail","advice":TEXT|null,"since":TIME|null,["for_ms"],["age_ms"]}]}.
+ * "ok": all checks have run and passed. "at": time of the most recent check. "since": when the
+ * outcome last changed; null if the check has not run yet. */
 json_t *control_json_readiness(
     const struct readiness *readiness, const struct group *group, struct world *world);
-
-/* Each returns a new reference. Times are RFC 3339 in UTC; keys that end in _ms are durations in
- * milliseconds. Text that is no UTF-8 gets question marks. These names are stable.
- *
- * A group: {"name","addresses":["10.9.0.100/24",…],"phase":"settling|running",
- * "active_node":NODE|null,"epoch","shadow":bool,
- * ["would":null|{"kind","from","target","time","for_ms","why","text","ended"}],"paused":bool,
- * ["paused_why"],"blocked":null|{"name","why",["node"],"since","for_ms"},
- * "moves":{"count","kept_ms"},"alerts":{…},"peers":null|{…},"nodes":[…],"move":null|{…},"policy":{…},
- * "readiness":null|{…},"drill":{…},"why":[…]}. "peers": see control_json_peers; "readiness":
- * control_json_readiness, null where no checks are made; "drill": control_json_drill.
- * A node: {"name","address","priority","state","since","for_ms","state_why","owns_group":bool,
- * "is_controller":bool,
- * "healthy":"yes|no|unsure","health_for_ms","health_why","maintenance":WHY|null,"status":"running|stopped|unknown","status_why",
- * ["status_age_ms"],["status_for_ms"],"clear":bool,["alive":bool],["blocked"],"probes":[…]}. Among
- * peers: does its own Baton say something, and the hold that this one is in, if any. What stands of
- * it is then what it said last. A probe:
- * {"name","status":"ok|fail|unknown","last","resting":bool,["for_ms"],"detail"}, and unless it is
- * another peer's: "run",["age_ms"],"latency_us","value".
- * A node also has "resources":[{"name","kind","state","detail",["for_ms"]}], which keep their last
- * state while its "status" is unknown; "start_failure":null|{"step","error","time","age_ms"};
- * "stop_error":null|TEXT; and
- * "listener":null|TEXT, a process of no resource on a resource's port. A group also has
- * "waiting":null|{"what","node","for_ms",["due_in_ms"],"detail"}: see node_view_wait.
- * "serves":"yes|no|unsure","served_by":NODE|null,"serves_why",["down_for_ms"]: node_view_service.
- * A node in maintenance also has "maintenance_since","maintenance_for_ms",
- * "maintenance_until":TIME|null,["maintenance_left_ms"],"maintenance_forgotten":bool.
- * A move: {"id","kind","from":NODE|null,"target":NODE|null,"epoch",
- * "granted":bool,"by_operator":bool,"for_ms","why","steps":[…]}; the last step is the current one.
- * A step: {"what","status","node","action","attempt","attempts",["took_ms"],["due_in_ms"],
- * "detail"}.
- * A policy: {"file","memory","memory_max","entries","instructions","tasks"}.
- * A why: {"node","from","to","wants":"yes|no|unsure","reason",["again_in_ms"],["illegal"]}. */
-json_t *control_json_group(const struct controller *controller, struct world *world);
-json_t *control_json_why(const struct controller *controller);
-json_t *control_json_plan_event(
-    const struct controller *controller, struct world *world, const struct group_move *plan);
-json_t *control_json_news(
-    const struct controller *controller, struct world *world, const struct group_record *news);
-json_t *control_json_lines(const char *text); /* an array, a string for each line */
-/* RFC 3339 in UTC with milliseconds. */
+json_t *control_json_move_event(
+    const struct controller *controller, struct world *world, const struct group_move *move);
+json_t *control_group_event_to_json(
+    const struct controller *controller, struct world *world, const struct group_record *record);
+json_t *control_split_lines_to_json(
+    const char *text); /* returns an array with one string per line */
+/* Formats a time as RFC 3339 in UTC, with milliseconds. */
 json_t *control_json_time(int64_t wall_ms);
+/* These three return JSON null for the time 0, for "", and for a negative node index. */
+json_t *control_json_optional_time(int64_t wall_ms);
+json_t *control_json_optional_text(const char *text);
+json_t *control_json_node_name(const struct group *group, int node);
 
 #endif

@@ -1,4 +1,4 @@
-/* The keys of a request, from its query or its body. */
+/* Parses the parameters of a request from its query string or JSON body. */
 #include "api/command.h"
 
 #include "api/datetime.h"
@@ -46,7 +46,7 @@ static const struct key {
     {"epoch", COUNT, offsetof(struct command, epoch)},
 };
 
-static bool is_among(const char *words, const char *name)
+static bool is_in_word_list(const char *words, const char *name)
 {
     size_t len = strlen(name);
     const char *at = words;
@@ -60,56 +60,60 @@ static bool is_among(const char *words, const char *name)
     return false;
 }
 
-/* A reason is one line in the history. */
-static const char *make_plain(json_t *value)
+/* Replaces control characters in a JSON string: an operator's reason must be one history line. */
+static const char *replace_json_control_chars(json_t *value)
 {
     char *plain = strdup(json_string_value(value));
 
-    text_plain(plain, "");
+    text_replace_controls(plain, "");
     json_string_set(value, plain);
     free(plain);
     return json_string_value(value);
 }
 
-/* A query asks about the past, and there "2h" is two hours ago. A body orders what is to come. */
-static bool read_time_ahead(const json_t *value, int64_t wall_ms, int64_t *at_ms)
+/* Parses a time in a request body, where "2h" means two hours from now. In a query string it means
+ * two hours ago. */
+static bool parse_future_time(const json_t *value, int64_t wall_ms, int64_t *at_ms)
 {
     const char *text = json_string_value(value);
 
     *at_ms = json_integer_value(value);
-    return (text == NULL || datetime_ahead(text, wall_ms, at_ms, NULL) == BATON_OK) && *at_ms > 0;
+    return (text == NULL || datetime_parse_future(text, wall_ms, at_ms, NULL) == BATON_OK) &&
+           *at_ms > 0;
 }
 
-static bool read_value(enum kind kind, json_t *value, bool in_query, int64_t wall_ms, void *field)
+static bool parse_request_parameter(
+    enum kind kind, json_t *value, bool in_query, int64_t wall_ms, void *field)
 {
     const char *text = json_string_value(value);
     json_t *typed = in_query ? json_loads(text, JSON_DECODE_ANY, NULL) : json_incref(value);
     bool good = true;
 
     if (kind == TEXT && text != NULL) {
-        *(const char **)field = make_plain(value);
+        *(const char **)field = replace_json_control_chars(value);
     } else if (kind == FLAG && json_is_boolean(typed)) {
         *(bool *)field = json_is_true(typed);
     } else if (kind == TIME && !in_query) {
-        good = read_time_ahead(value, wall_ms, field);
+        good = parse_future_time(value, wall_ms, field);
     } else if (
         json_is_integer(typed) &&
         (kind == TIME || (kind == COUNT && json_integer_value(typed) >= 0))) {
         *(int64_t *)field = json_integer_value(typed);
     } else {
-        good = kind == TIME && text != NULL && datetime_ago(text, wall_ms, field, NULL) == BATON_OK;
+        good = kind == TIME && text != NULL &&
+               datetime_parse_past(text, wall_ms, field, NULL) == BATON_OK;
     }
     json_decref(typed);
     return good;
 }
 
-enum baton_err command_read(
+enum baton_err command_parse_parameters(
     json_t *given, bool in_query, const char *allowed, int64_t wall_ms, struct command *command,
     struct baton_error *error)
 {
     static const char *const kinds[] = {
-        "a string", "true or false", "a whole number from 0 on",
-        "a time, like 2026-11-24T21:59:00Z, or ms"};
+        "a string", "true or false", "a whole number, 0 or more",
+        "a time, like 2026-11-24T21:59:00Z, or ms since 1970"};
     const char *name;
     json_t *value;
 
@@ -118,16 +122,18 @@ enum baton_err command_read(
     {
         const struct key *key = keys;
 
-        /* If it were ignored, something else would be done than was meant. */
-        if (!is_among(allowed, name)) {
+        /* Reject unknown keys: ignoring a typo would run a command that the caller did not
+         * intend. */
+        if (!is_in_word_list(allowed, name)) {
             return baton_fail(
-                error, BATON_INVALID, "this request takes no \"%.64s\"; it takes: %s", name,
+                error, BATON_INVALID, "unknown key \"%.64s\" in the request; it takes: %s", name,
                 allowed[0] != '\0' ? allowed : "nothing");
         }
         while (strcmp(key->name, name) != 0) {
             key++;
         }
-        if (!read_value(key->kind, value, in_query, wall_ms, (char *)command + key->offset)) {
+        if (!parse_request_parameter(
+                key->kind, value, in_query, wall_ms, (char *)command + key->offset)) {
             return baton_fail(error, BATON_INVALID, "\"%s\" must be %s", name, kinds[key->kind]);
         }
     }

@@ -1,4 +1,5 @@
-/* Answers, the groups, and what happens told to those who wait. */
+/* Core of the control API: sends responses, looks up groups, and passes their records on to waiting
+ * clients. */
 #include "api/client.h"
 #include "api/health.h"
 #include "api/http/api.h"
@@ -9,30 +10,33 @@
 #include <string.h>
 #include <utlist.h>
 
-void control_say(struct control *control, enum world_level level, const char *text)
+void control_log(struct control *control, enum world_level level, const char *format, ...)
 {
+    char text[BATON_ERROR_TEXT_MAX];
     struct world_log line = {.level = level, .event = "control", .text = text};
+    va_list args;
 
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
     control->setup.world->ops->log(control->setup.world, &line);
 }
 
-/* ---- Clients -------------------------------------------------------------------------- */
-
-struct control_question *control_question_begin(struct control_client *client)
+struct control_async *control_begin_async_request(struct control_client *client)
 {
-    client->question = calloc(1, sizeof *client->question);
-    client->question->client = client;
-    client->question->setup = &client->control->setup;
-    return client->question;
+    client->async = calloc(1, sizeof *client->async);
+    client->async->client = client;
+    client->async->setup = &client->control->setup;
+    return client->async;
 }
 
-struct control_client *control_question_end(struct control_question *question)
+struct control_client *control_end_async_request(struct control_async *async)
 {
-    struct control_client *client = question->client;
+    struct control_client *client = async->client;
 
-    free(question);
+    free(async);
     if (client != NULL) {
-        client->question = NULL;
+        client->async = NULL;
     }
     return client;
 }
@@ -45,50 +49,55 @@ void control_send_ok(struct control_client *client, json_t *line)
         json_object_update(answer, line);
         json_decref(line);
     }
-    control_answer(client, answer);
+    control_send_response(client, answer);
 }
 
-void control_send_error(struct control_client *client, const char *code, const char *text)
+void control_send_error(struct control_client *client, enum baton_err code, const char *text)
 {
-    control_answer(
-        client,
-        json_pack("{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", code, "text", text_json(text)));
+    control_send_response(
+        client, json_pack(
+                    "{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", baton_err_name(code), "text",
+                    text_to_json_string(text)));
 }
 
-void control_send_failed(struct control_client *client, const struct baton_error *error)
+void control_send_baton_error(struct control_client *client, const struct baton_error *error)
 {
-    control_send_error(client, baton_err_name(error->code), error->text);
+    control_send_error(client, error->code, error->text);
 }
 
-/* ---- Groups --------------------------------------------------------------------------- */
-
-static bool is_shared(const struct control *control, const char *name)
+static bool is_controller_pool_group(const struct control *control, const char *name)
 {
-    return control->setup.pool != NULL && pool_whose(control->setup.pool, name) != NULL;
+    return control->setup.pool != NULL &&
+           pool_assigned_controller(control->setup.pool, name) != NULL;
 }
 
-/* Who cuts this one off from the store may have cut off all, so that nobody watches the group. */
-static void say_where(const struct pool *pool, const char *name, struct baton_error *error)
+/* Sets the error for a group that belongs to the controller pool but does not run here. If this
+ * controller can't reach etcd, the others may be cut off too, so the error names no other one. */
+static void set_group_not_here_error(
+    const struct pool *pool, const char *name, struct baton_error *error)
 {
-    const char *whose = pool_whose(pool, name);
+    const char *whose = pool_assigned_controller(pool, name);
     struct pool_state state;
 
-    pool_look(pool, &state);
+    controller_pool_get_state(pool, &state);
     if (state.proven_ms == 0) {
         baton_fail(
-            error, BATON_ELSEWHERE, "%s is not watched by %s, which watches none now: %s", name,
-            pool_self(pool), state.why[0] != '\0' ? state.why : "the store has not answered yet");
-    } else if (strcmp(whose, pool_self(pool)) == 0) {
+            error, BATON_ELSEWHERE,
+            "group %s is not managed by the controller %s, which manages no group now: %s", name,
+            pool_own_controller_name(pool),
+            state.why[0] != '\0' ? state.why : "etcd has not answered yet");
+    } else if (strcmp(whose, pool_own_controller_name(pool)) == 0) {
         baton_fail(
-            error, BATON_ELSEWHERE, "%s is not watched yet: %s is about to take it; ask again",
-            name, whose);
+            error, BATON_ELSEWHERE,
+            "group %s has no controller yet: %s is about to take it over; try again", name, whose);
     } else {
         baton_fail(
-            error, BATON_ELSEWHERE, "%s is watched by the controller %s: ask there", name, whose);
+            error, BATON_ELSEWHERE, "%s is watched by the controller %s: send the request there",
+            name, whose);
     }
 }
 
-struct controller *control_find(
+struct controller *control_find_group(
     const struct control *control, const char *name, struct baton_error *error)
 {
     const struct control_setup *setup = &control->setup;
@@ -101,50 +110,61 @@ struct controller *control_find(
         if (strcmp(group, name) == 0) {
             return setup->controller[i];
         }
-        names_append(known, sizeof known, group);
+        names_append_with_comma(known, sizeof known, group);
     }
-    if (is_shared(control, name)) {
-        say_where(setup->pool, name, error);
+    if (is_controller_pool_group(control, name)) {
+        set_group_not_here_error(setup->pool, name, error);
         return NULL;
     }
     baton_fail(
-        error, BATON_NOT_FOUND, "no group \"%.64s\"; there is: %s", name,
+        error, BATON_NOT_FOUND, "no group \"%.64s\"; known groups: %s", name,
         setup->n_controllers == 0 ? "none" : known);
     return NULL;
 }
 
-bool control_has_history(const struct control *control, const char *name, struct baton_error *error)
+struct controller *control_require_group(struct control_client *client, const char *name)
 {
-    return is_shared(control, name) || control_find(control, name, error) != NULL;
+    struct baton_error error;
+    struct controller *controller = control_find_group(client->control, name, &error);
+
+    if (controller == NULL) {
+        control_send_baton_error(client, &error);
+    }
+    return controller;
 }
 
-void control_added(struct control *control, struct controller *const *all)
+bool control_is_known_group(
+    const struct control *control, const char *name, struct baton_error *error)
+{
+    return is_controller_pool_group(control, name) ||
+           control_find_group(control, name, error) != NULL;
+}
+
+void control_add_controller(struct control *control, struct controller *const *all)
 {
     const struct controller *controller = all[control->setup.n_controllers++];
 
     control->setup.controller = all;
-    metrics_add(control->metrics, controller);
-    api_added(control->api, controller);
+    metrics_add_group(control->metrics, controller);
+    api_start_publishing_group(control->api, controller);
 }
 
-void control_removed(struct control *control, const struct controller *controller)
+void control_remove_controller(struct control *control, const struct controller *controller)
 {
     struct control_client *client, *next;
 
     control->setup.n_controllers--;
-    metrics_remove(control->metrics, controller);
-    api_removed(control->api, controller);
+    metrics_remove_group(control->metrics, controller);
+    api_stop_publishing_group(control->api, controller);
     DL_FOREACH_SAFE(control->clients, client, next)
     {
         if (client->wait.controller == controller) {
-            control_wait_verdict(
+            control_wait_send_result(
                 client, false,
-                "another controller watches this group now: ask there for the result");
+                "another controller watches this group now: get the result from that controller");
         }
     }
 }
-
-/* ---- The calls ------------------------------------------------------------------------ */
 
 enum baton_err control_new(
     const struct control_setup *setup, struct control **out, struct baton_error *error)
@@ -153,17 +173,18 @@ enum baton_err control_new(
     struct baton_error bad = {0};
 
     control->setup = *setup;
-    control->setup.socket = NULL; /* a reload frees the configuration's own */
-    control->metrics = metrics_new(setup->world, setup->controller, setup->n_controllers);
+    control->setup.socket = NULL; /* a configuration reload frees the path string */
+    control->metrics = metrics_new(setup->world);
     if (tokens_open(setup->state_directory, &control->tokens, &bad) != BATON_OK) {
-        control_say(control, WORLD_ALERT, bad.text);
+        control_log(control, WORLD_ALERT, "%s", bad.text);
     }
     if (api_new(control, setup, error) != BATON_OK) {
         control_free(control);
         return error->code;
     }
     for (int i = 0; i < setup->n_controllers; i++) {
-        api_added(control->api, setup->controller[i]);
+        metrics_add_group(control->metrics, setup->controller[i]);
+        api_start_publishing_group(control->api, setup->controller[i]);
     }
     if (setup->health_address != NULL) {
         control->health = health_new(control, setup->health_address, setup->health_port);
@@ -184,37 +205,37 @@ void control_free(struct control *control)
     free(control);
 }
 
-void control_configure(struct control *control, const struct config_api *config)
+void control_reload_tokens_and_api(struct control *control, const struct config_api *config)
 {
     struct baton_error bad = {0};
 
     if (tokens_read(control->tokens, &bad) != BATON_OK) {
-        control_say(control, WORLD_ALERT, bad.text);
+        control_log(control, WORLD_ALERT, "%s", bad.text);
     }
     api_configure(control->api, config);
 }
 
-void control_news(
-    struct control *control, const struct controller *controller, const struct group_record *news)
+void control_dispatch_group_event(
+    struct control *control, const struct controller *controller, const struct group_record *record)
 {
     struct control_client *client;
     json_t *line = NULL;
 
-    if (news->kind == GROUP_REC_GRANT) {
-        return; /* the steps around it tell of it */
+    if (record->kind == GROUP_REC_GRANT) {
+        return; /* clients get no event for an ownership grant: the move's steps imply it */
     }
-    if (news->kind == GROUP_REC_WRITTEN) { /* for who has given an order */
+    if (record->kind == GROUP_REC_WRITTEN) { /* a journal write has finished */
         DL_FOREACH(control->clients, client)
         {
-            control_wait_recorded(
-                client, controller, news->outcome == GROUP_OK ? NULL : news->text);
+            control_wait_on_journal_write(
+                client, controller, record->outcome == GROUP_OK ? NULL : record->text);
         }
         return;
     }
-    metrics_news(control->metrics, controller, news);
-    api_news(control->api, controller, news);
-    if (news->kind == GROUP_REC_OBSERVED) {
-        return; /* what it changes comes as GROUP_REC_PROBE */
+    metrics_count_group_event(control->metrics, controller, record);
+    api_publish_record(control->api, controller, record);
+    if (record->kind == GROUP_REC_OBSERVED) {
+        return; /* single probe results are not sent to waiting clients */
     }
     DL_FOREACH(control->clients, client)
     {
@@ -222,9 +243,9 @@ void control_news(
             continue;
         }
         if (line == NULL) {
-            line = control_json_news(controller, control->setup.world, news);
+            line = control_group_event_to_json(controller, control->setup.world, record);
         }
-        control_wait_news(client, controller, news, line);
+        control_wait_on_group_event(client, record, line);
     }
     json_decref(line);
 }

@@ -1,35 +1,29 @@
-/* The administrator's way in: requests become calls on controllers and journal, and what these say
- * becomes JSON.
+/* The control API: turns administrators' requests into calls of the controllers and the journal,
+ * and returns the results as JSON.
  *
- * Requests are HTTP, on the UNIX socket and by TLS (api/api.h). `routes` in api/route.c is the
- * table of them, and api/openapi.json describes each with its answer. The shapes of groups and
- * plans are described in client.h, beside the functions that make them.
+ * Requests are HTTP, on the UNIX socket and over TLS (http/api.h). `routes` in http/route.c lists
+ * them, and http/openapi.json describes each request and its response.
  *
- * An answer is {"ok":true,…} or {"ok":false,"error":{"code":C,"text":T}}, where C is a word of
- * baton_err_name or "forbidden".
+ * The response to a reload is sent once the new configuration has been checked, some seconds later.
  *
- * A reload is answered when the new configuration has been checked, some seconds later. One that
- * comes while another one is checked waits for a check of its own.
+ * The response to pause, resume, confirm-stopped, maintenance and a scheduled drill is sent once
+ * the command is in the journal, and so survives a restart of batond.
  *
- * A pause, a resume, a confirm-stopped, maintenance and a planned drill are answered when the
- * journal has them: they hold then, whatever happens to batond. If it can't be written,
- * "warning":TEXT says so.
- *
- * A move with "wait":true is answered when it has ended: {"ok":true,"plan","active_node","epoch",
- * "took_ms","text"} if the handover is completed, {"ok":false,…} if it has ended any other way. A
- * drill has "drill" in the place of "plan". A client that accepts application/x-ndjson gets a line
- * for each thing that happens before that:
- *   {"event":"plan","group","plan","kind","from","target","steps","time"}
- *   {"event":"step","group","plan","kind","step","steps","what","node","action","status",
- *    "attempt","attempts","took_ms","text","time"}       began, tried again, ended
+ * With "wait":true, the response to a move is sent when the move has ended: {"ok":true,"move_id",
+ * "active_node","epoch","took_ms","text"} if it completed, otherwise {"ok":false,…}. A drill has
+ * "drill" instead of "move_id". A client that accepts application/x-ndjson also gets progress
+ * lines:
+ *   {"event":"move","group","move_id","kind","from","target","steps","time"}
+ *   {"event":"step","group","move_id","kind","step","steps","what","node","action","status",
+ *    "attempt","attempts","took_ms","text","time"}       on start, retry and end
  *   {"event":"notice","group","node","notice","text","time"}
  *
- * Among peers a move that another node's batond has to make is passed on, and so are a pause and a
- * resume: {"ok":true,"passed_on":true,"decides":NODE|null}. With "wait":true the lines are
- *   {"event":"passed-on","group","passed_on":true,"decides":NODE|null}
+ * In peer mode, a move that another peer must execute is forwarded, and so are pause and resume:
+ * {"ok":true,"forwarded":true,"owner":NODE|null}. With "wait":true the progress lines are
+ *   {"event":"forwarded","group","forwarded":true,"owner":NODE|null}
  *   {"event":"answer","group","refused":bool,"text","time"}
- * and the answer is as above, but without "plan". It comes once a node is active under a new epoch,
- * or if the move was refused, or after all the time that the policy gives its steps and a minute.
+ * and the response is as above, without "move_id". It is sent when a node is Active under a new
+ * epoch, when the move is refused, or after the sum of the policy's step timeouts plus one minute.
  */
 #ifndef BATON_API_CONTROL_H
 #define BATON_API_CONTROL_H
@@ -38,62 +32,66 @@
 #include "engine/controller/controller.h"
 #include "live/journal/journal.h"
 
-#define CONTROL_CLIENTS_MAX 64   /* connections to the UNIX socket at once */
-#define CONTROL_LOOKERS_MAX 56   /* of these, for users that may only look */
-#define CONTROL_ROWS_MAX    5000 /* of history in one answer */
+#define CONTROL_CLIENTS_MAX 64   /* maximum connections to the UNIX socket */
+#define CONTROL_READERS_MAX 56   /* maximum socket connections for read-only users */
+#define CONTROL_ROWS_MAX    5000 /* maximum history entries in one API response */
 
 struct config_api;
 struct control;
 struct event_base;
 struct pool;
 
-/* A reload has ended. `failed`: why nothing was taken; NULL: it was. `warnings`: what is odd
- * about what was taken, one line each, or "". Both are valid during the call. */
+/* Callback for the end of a reload. `failed` is the error, or NULL if the new configuration is in
+ * effect. `warnings` has one warning per line, or is "". Both are valid only during the call. */
 typedef void control_reloaded_fn(void *arg, const struct baton_error *failed, const char *warnings);
 
 struct control_setup {
-    const char *socket; /* path, copied; its folder is made if it isn't there */
+    const char *socket; /* path of the UNIX socket; copied; a missing directory is created */
     struct event_base *base;
-    struct world *world; /* for the clocks and the log */
+    struct world *world; /* I/O interface that provides the clocks and the log */
     struct journal *journal;
     int n_controllers;
-    struct controller *const *controller; /* borrowed, the array too; see control_added */
-    const struct pool *pool; /* of controllers that share the groups; NULL: this one has all */
-    /* Load the configuration's policies anew; what SIGHUP does too. `done` is called once,
-     * later or from within; with a failure if the daemon ends before. */
+    struct controller *const *controller; /* borrowed array; see control_add_controller */
+    const struct pool *pool;              /* the controllers that share the groups, or NULL */
+    /* Reloads the configuration and policies, like SIGHUP. Calls `done` exactly once, possibly
+     * before it returns, and with an error if the daemon stops first. */
     void (*reload)(void *arg, control_reloaded_fn *done, void *done_arg);
-    /* Did the last reload leave the group at this index alone? NULL: it never does. */
-    bool (*reload_skipped)(void *arg, int index);
+    /* Returns true if the last configuration reload skipped group number `index`. May be NULL. */
+    bool (*reload_was_group_skipped)(void *arg, int index);
     void *reload_arg;
-    const struct config_api *api; /* borrowed until control_configure */
-    const char *state_directory;  /* for the API's certificate and tokens */
-    const char *health_address;   /* For load balancers, among peers only; copied. NULL: none. */
+    const struct config_api *api; /* <api> settings; borrowed until control_reload_tokens_and_api */
+    const char *state_directory;  /* holds the API's certificate and tokens */
+    /* listen address of the load balancer health check; copied; or NULL */
+    const char *health_address;
     int health_port;
 };
 
-/* Listen. A socket file that nobody answers on is replaced; BATON_REFUSED where another
- * daemon answers on it or where the path is no socket, BATON_IO where it can't be made.
- * The file gets mode 0660: who is in its group may look. */
+/* Creates the control API and starts listening. A stale socket file is replaced. Returns
+ * BATON_REFUSED if another daemon listens on the path or the path is not a socket, and BATON_IO if
+ * the socket can't be created. The file has mode 0660, so its group has read access to the API. */
 enum baton_err control_new(
     const struct control_setup *setup, struct control **out, struct baton_error *error);
 
-/* Close all connections and remove the socket file, if it is still the one that was
- * made. Answers of the journal that are still due are thrown away when they come. */
+/* Closes all connections, and removes the socket file unless it has been replaced. The results of
+ * pending journal queries are discarded when they arrive. */
 void control_free(struct control *control);
 
-/* One more controller is in the array, behind the others. The array may have moved. */
-void control_added(struct control *control, struct controller *const *all);
-/* One is out of it, and the others have closed up; it is still alive. Who follows it is told so. */
-void control_removed(struct control *control, const struct controller *controller);
+/* Registers a group's controller with the API. It was just appended to the array `all`, which may
+ * have been reallocated. */
+void control_add_controller(struct control *control, struct controller *const *all);
+/* Unregisters a controller that was removed from the array but is not yet freed. Clients that wait
+ * for its group get an error. */
+void control_remove_controller(struct control *control, const struct controller *controller);
 
-/* Another <api>, after a reload. */
-void control_configure(struct control *control, const struct config_api *api);
+/* Applies the <api> configuration after a reload, and rereads the API tokens. */
+void control_reload_tokens_and_api(struct control *control, const struct config_api *api);
 
-/* Something happened: tell those who watch. Passed on from the controllers' news. */
-void control_news(
-    struct control *control, const struct controller *controller, const struct group_record *news);
+/* Passes a group's event record on to the metrics, the event streams and the waiting clients. */
+void control_dispatch_group_event(
+    struct control *control, const struct controller *controller,
+    const struct group_record *record);
 
-/* The group's headline in one line, as in verdict.h; free() it. */
-char *control_headline(const struct controller *controller, struct world *world);
+/* Returns the group's one-line status summary (see verdict.h). The caller frees it. */
+char *control_format_headline(const struct controller *controller, struct world *world);
 
 #endif

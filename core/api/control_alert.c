@@ -1,4 +1,4 @@
-/* Alarms of monitoring systems: read, told to the group, answered. */
+/* Handles alerts from monitoring systems: parses them, passes them to the group, and responds. */
 #include "api/alert_read.h"
 #include "api/command.h"
 
@@ -7,24 +7,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct controller_alert_answer alert_tell(
+static struct controller_alert_reply submit_alert(
     const struct control_client *client, struct controller *controller,
     const struct alert_read *alert)
 {
-    struct controller_alert_answer answer = {.end = CONTROLLER_ALERT_NOTHING};
+    struct controller_alert_reply answer = {.end = CONTROLLER_ALERT_NOTHING};
     char by[GROUP_TEXT_MAX];
 
     if (alert->status == ALERT_NEITHER) {
         snprintf(
-            answer.text, sizeof answer.text, "\"%s\" %s: nothing is done", alert->said,
-            alert_is_placeholder(alert->said) ? "was not filled in by the sender"
-                                              : "is neither down nor clear");
+            answer.text, sizeof answer.text, "\"%s\": %s: nothing is done", alert->raw_status,
+            alert_is_placeholder(alert->raw_status)
+                ? "the alarm's status is a template placeholder that the sender did not fill in"
+                : "the alarm's status is neither down nor clear");
         return answer;
     }
     snprintf(
         by, sizeof by, "%s%s%s via %s%s", alert->by, alert->by[0] != '\0' ? " (" : "", client->who,
         client->via, alert->by[0] != '\0' ? ")" : "");
-    controller_alert(
+    controller_handle_external_alarm(
         controller,
         &(struct controller_alert){.down = alert->status == ALERT_DOWN,
                                    .node = alert->node,
@@ -36,21 +37,22 @@ static struct controller_alert_answer alert_tell(
     return answer;
 }
 
-static json_t *alert_say(
+static json_t *alert_result_to_json(
     const struct group *group, const struct alert_read *alert,
-    const struct controller_alert_answer *answer)
+    const struct controller_alert_reply *answer)
 {
     static const char *const words[] = {"clear", "down", "neither"};
 
     return json_pack(
         "{s:s,s:o,s:o,s:s,s:o}", "status", words[alert->status], "node",
-        alert->node == GROUP_NOBODY ? json_null() : text_json(group_node_name(group, alert->node)),
-        "name", text_json(alert->name), "result", controller_alerted_name(answer->end), "text",
-        text_json(answer->text));
+        control_json_node_name(group, alert->node), "name", text_to_json_string(alert->name),
+        "result", controller_alert_result_name(answer->end), "text",
+        text_to_json_string(answer->text));
 }
 
-/* What is down is told first: an all-clear of one alarm is none while another one stands. */
-static void tell_all(
+/* Submits "down" alerts before recoveries, because a recovery counts only if no other alert is
+ * still firing. */
+static void submit_alerts(
     struct control_client *client, struct controller *controller, const struct alert_list *list)
 {
     json_t *alerts = json_array();
@@ -62,22 +64,22 @@ static void tell_all(
     for (round = 0; round < 2; round++) {
         for (i = 0; i < list->count; i++) {
             if ((list->alert[i].status == ALERT_DOWN) == (round == 0)) {
-                struct controller_alert_answer answer =
-                    alert_tell(client, controller, &list->alert[i]);
+                struct controller_alert_reply answer =
+                    submit_alert(client, controller, &list->alert[i]);
 
                 json_array_set_new(
                     alerts, (size_t)i,
-                    alert_say(controller_group(controller), &list->alert[i], &answer));
+                    alert_result_to_json(controller_group(controller), &list->alert[i], &answer));
             }
         }
     }
     control_send_ok(client, json_pack("{s:o}", "alerts", alerts));
 }
 
-void control_alert(struct control_client *client, const struct command *command)
+void control_receive_alerts(struct control_client *client, const struct command *command)
 {
     struct baton_error error = {BATON_OK, ""};
-    struct controller *controller = control_find(client->control, command->group, &error);
+    struct controller *controller = control_find_group(client->control, command->group, &error);
     struct evbuffer *input = evhttp_request_get_input_buffer(client->request);
     size_t len = evbuffer_get_length(input);
     char *body = calloc(1, len + 1);
@@ -85,46 +87,43 @@ void control_alert(struct control_client *client, const struct command *command)
 
     evbuffer_copyout(input, body, len);
     if (controller == NULL ||
-        alert_read_body(
-            api_header(client->request, "Content-Type"), body, strlen(body),
-            policy_of_site(controller_policy(controller)), &list, &error) != BATON_OK) {
-        control_send_failed(client, &error);
+        alert_parse_body(
+            api_get_header(client->request, "Content-Type"), body, strlen(body),
+            policy_get_site_config(controller_policy(controller)), &list, &error) != BATON_OK) {
+        control_send_baton_error(client, &error);
     } else {
-        tell_all(client, controller, &list);
+        submit_alerts(client, controller, &list);
         alert_list_free(&list);
     }
     free(body);
 }
 
-/* ---- How it stands ---------------------------------------------------------------------- */
+/* ---- Alert state as JSON --------------------------------------------------------------- */
 
 json_t *control_json_alerts(const struct group *group)
 {
     const struct group_alerts *a = &group->alerts;
-    json_t *standing = json_array(), *last = json_null();
+    json_t *firing = json_array(), *last = json_null();
     int i;
 
     for (i = 0; i < a->count; i++) {
         const struct group_alert *alert = &a->alert[i];
 
         json_array_append_new(
-            standing,
+            firing,
             json_pack(
-                "{s:o,s:o,s:o,s:I}", "node",
-                alert->node == GROUP_NOBODY ? json_null()
-                                            : text_json(group_node_name(group, alert->node)),
-                "name", text_json(alert->name), "by", text_json(alert->by), "for_ms",
+                "{s:o,s:o,s:o,s:I}", "node", control_json_node_name(group, alert->node), "name",
+                text_to_json_string(alert->name), "by", text_to_json_string(alert->by), "for_ms",
                 (json_int_t)(group->now_ms - alert->began_ms)));
     }
     if (a->heard_ms != 0) {
         last = json_pack(
-            "{s:o,s:o,s:I}", "text", text_json(a->said), "result", text_json(a->done), "for_ms",
-            (json_int_t)(group->now_ms - a->heard_ms));
+            "{s:o,s:o,s:I}", "text", text_to_json_string(a->summary), "result",
+            text_to_json_string(a->done), "for_ms", (json_int_t)(group->now_ms - a->heard_ms));
     }
     return json_pack(
         "{s:s,s:s,s:o,s:o,s:o}", "down", group->rules.alert_failover ? "failover" : "nothing",
-        "clear", group->rules.alert_failback ? "failback" : "nothing", "standing", standing,
-        "wanted",
-        a->wants == GROUP_MOVE_NONE ? json_null() : json_string(group_move_name(a->wants)), "last",
-        last);
+        "clear", group->rules.alert_failback ? "failback" : "nothing", "firing", firing, "wanted",
+        a->wants == GROUP_MOVE_NONE ? json_null() : json_string(group_move_kind_name(a->wants)),
+        "last", last);
 }

@@ -1,14 +1,9 @@
-/* Tokens of the API: made, listed and removed by the UNIX socket. */
+/* Handlers that create, list and remove API tokens. They are available only on the UNIX socket. */
 #include "api/command.h"
 #include "api/http/api.h"
 #include "api/tokens.h"
 
 #include <string.h>
-
-static json_t *time_or_null(int64_t wall_ms)
-{
-    return wall_ms == 0 ? json_null() : control_json_time(wall_ms);
-}
 
 void control_token_add(struct control_client *client, const struct command *command)
 {
@@ -21,14 +16,14 @@ void control_token_add(struct control_client *client, const struct command *comm
 
     if (name == NULL || (!may_act && (role == NULL || strcmp(role, "observer") != 0))) {
         control_send_error(
-            client, baton_err_name(BATON_INVALID),
+            client, BATON_INVALID,
             "a token needs a \"name\" and a \"role\": observer can read, operator can also act");
         return;
     }
-    if (tokens_add(
+    if (tokens_generate_and_save(
             control->tokens, name, may_act, world->ops->wall_ms(world), command->expires_ms, text,
             &error) != BATON_OK) {
-        control_send_failed(client, &error);
+        control_send_baton_error(client, &error);
         return;
     }
     control_send_ok(client, json_pack("{s:s,s:s,s:s}", "name", name, "role", role, "token", text));
@@ -40,7 +35,7 @@ void control_token_remove(struct control_client *client, const struct command *c
     struct baton_error error;
 
     if (tokens_remove(client->control->tokens, name != NULL ? name : "", &error) != BATON_OK) {
-        control_send_failed(client, &error);
+        control_send_baton_error(client, &error);
         return;
     }
     control_send_ok(client, NULL);
@@ -54,14 +49,17 @@ void control_token_list(struct control_client *client, const struct command *com
 
     (void)command;
     for (i = 0; i < tokens_count(tokens); i++) {
-        const struct token *token = tokens_at(tokens, i);
+        const struct token *token = tokens_get_by_index(tokens, i);
 
         json_array_append_new(
             list, json_pack(
                       "{s:s,s:s,s:o,s:o}", "name", token->name, "role",
-                      token->may_act ? "operator" : "observer", "made",
-                      time_or_null(token->made_ms), "expires", time_or_null(token->expires_ms)));
+                      token->may_act ? "operator" : "observer", "created",
+                      control_json_optional_time(token->created_ms), "expires",
+                      control_json_optional_time(token->expires_ms)));
     }
     control_send_ok(
-        client, json_pack("{s:o,s:o}", "tokens", list, "api", api_describe(client->control->api)));
+        client,
+        json_pack(
+            "{s:o,s:o}", "tokens", list, "api", api_listener_status_to_json(client->control->api)));
 }

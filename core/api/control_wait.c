@@ -1,4 +1,4 @@
-/* Following one handover to its end, for a client that waits for it. */
+/* Defers a client's response until a move has ended or a command is in the journal. */
 #include "api/client.h"
 
 #include "base/text.h"
@@ -7,28 +7,20 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A plan that has left its slot has its last word (a notice) in the same turn of the
- * loop; if none comes within this time, the group's owner says how it ended. */
-static const struct timeval last_word = {0, 200000};
+/* The notice that a move has ended normally arrives in the same event loop iteration. If none
+ * arrives within this timeout, the move's result is derived from the active node's state. */
+static const struct timeval final_notice_timeout = {0, 200000};
 
-static const struct group_move *find_plan(const struct control_wait *wait)
+void control_wait_reset(struct control_client *client)
 {
-    const struct group *group = controller_group(wait->controller);
-
-    return group->move.kind != GROUP_MOVE_NONE && group->move.id == wait->move_id ? &group->move
-                                                                                  : NULL;
-}
-
-void control_wait_end(struct control_client *client)
-{
-    if (client->wait.gone != NULL) {
-        event_free(client->wait.gone);
+    if (client->wait.timer != NULL) {
+        event_free(client->wait.timer);
     }
     json_decref(client->wait.answer);
     memset(&client->wait, 0, sizeof client->wait);
 }
 
-void control_wait_verdict(struct control_client *client, bool completed, const char *text)
+void control_wait_send_result(struct control_client *client, bool completed, const char *text)
 {
     const struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
@@ -39,27 +31,27 @@ void control_wait_verdict(struct control_client *client, bool completed, const c
     if (wait->drill) {
         json_object_set_new(line, "drill", control_json_drill(wait->controller, world));
     }
-    if (!wait->passed_on && !wait->drill) {
-        json_object_set_new(line, "plan", json_integer((json_int_t)wait->move_id));
+    if (!wait->forwarded && !wait->drill) {
+        json_object_set_new(line, "move_id", json_integer((json_int_t)wait->move_id));
     }
-    json_object_set_new(
-        line, "active_node",
-        group->owner < 0 ? json_null() : text_json(group_node_name(group, group->owner)));
+    json_object_set_new(line, "active_node", control_json_node_name(group, group->owner));
     json_object_set_new(line, "epoch", json_integer((json_int_t)group->epoch));
     json_object_set_new(
         line, "took_ms", json_integer((json_int_t)(world_now_ms(world) - wait->began_ms)));
     if (completed) {
-        json_object_set_new(line, "text", text_json(text));
+        json_object_set_new(line, "text", text_to_json_string(text));
     } else {
         json_object_set_new(
             line, "error",
-            json_pack("{s:s,s:o}", "code", baton_err_name(BATON_REFUSED), "text", text_json(text)));
+            json_pack(
+                "{s:s,s:o}", "code", baton_err_name(BATON_REFUSED), "text",
+                text_to_json_string(text)));
     }
-    control_wait_end(client);
-    control_answer(client, line);
+    control_wait_reset(client);
+    control_send_response(client, line);
 }
 
-static void on_gone(evutil_socket_t fd, short what, void *arg)
+static void on_move_end_notice_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct control_client *client = arg;
     const struct group *group = controller_group(client->wait.controller);
@@ -67,16 +59,16 @@ static void on_gone(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    if (!serves && control_peers_took_over(client)) {
+    if (!serves && control_wait_for_peer_takeover(client)) {
         return;
     }
-    control_wait_verdict(
+    control_wait_send_result(
         client, serves,
-        serves ? "the handover has ended; the active node is active"
-               : "the handover has ended without an active active node; see `baton status`");
+        serves ? "the move has ended, and the node that owns the group is Active"
+               : "the move has ended, but no node is Active; see `baton status`");
 }
 
-void control_wait_note(
+void control_wait_init_for_move(
     struct control_client *client, const struct controller *controller, int wanted)
 {
     struct control_wait *wait = &client->wait;
@@ -89,45 +81,47 @@ void control_wait_note(
     wait->began_ms = world_now_ms(client->control->setup.world);
 }
 
-void control_wait_begin(struct control_client *client, const struct controller *controller)
+void control_wait_for_move(struct control_client *client, const struct controller *controller)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(controller);
-    const struct group_move *plan = &group->move;
+    const struct group_move *move = &group->move;
 
-    control_wait_note(client, controller, plan->target);
-    wait->move_id = plan->id;
-    wait->gone = evtimer_new(client->control->setup.base, on_gone, client);
-    if (plan->kind == GROUP_MOVE_NONE) {
-        evtimer_add(wait->gone, &last_word);
+    control_wait_init_for_move(client, controller, move->target);
+    wait->move_id = move->id;
+    wait->timer = evtimer_new(client->control->setup.base, on_move_end_notice_timeout, client);
+    if (move->kind == GROUP_MOVE_NONE) {
+        evtimer_add(wait->timer, &final_notice_timeout);
         return;
     }
-    control_send(client, control_json_plan_event(controller, client->control->setup.world, plan));
+    control_send_progress(
+        client, control_json_move_event(controller, client->control->setup.world, move));
 }
 
-void control_wait_drill(struct control_client *client, const struct controller *controller)
+void control_wait_for_drill(struct control_client *client, const struct controller *controller)
 {
     client->wait.controller = controller;
     client->wait.drill = true;
     client->wait.began_ms = world_now_ms(client->control->setup.world);
 }
 
-/* ---- What is done already ------------------------------------------------------------------ */
+/* ---- Commands that take effect without a move --------------------------------------------- */
 
-/* What is under way, in words; false: nothing is. Among peers another node's Baton may be at it. */
-static bool is_under_way(const struct group *group, char *text, size_t size)
+/* Returns true if a move is in progress, and describes it in `text`. In peer mode this includes a
+ * move that another peer executes. */
+static bool describe_running_move(const struct group *group, char *text, size_t size)
 {
     int i;
 
     if (group->move.kind != GROUP_MOVE_NONE) {
         snprintf(
-            text, size, "a %s %s %s", group_move_name(group->move.kind),
-            group_is_handover(group->move.kind) ? "to" : "on",
+            text, size, "a %s %s %s", group_move_kind_name(group->move.kind),
+            group_move_changes_owner(group->move.kind) ? "to" : "on",
             group_node_name(group, group->move.target));
         return true;
     }
     if (group->paused && group->now_ms < group->pause_at_ms) {
-        snprintf(text, size, "the end of a move");
+        snprintf(text, size, "the last phase of a service move");
         return true;
     }
     for (i = 0; i < group->n_nodes; i++) {
@@ -139,16 +133,18 @@ static bool is_under_way(const struct group *group, char *text, size_t size)
     return false;
 }
 
-/* The answer, as soon as all is so that it stands for. */
-static void answer_if_due(struct control_client *client, const char *why_not)
+/* Sends the deferred response once the command is in the journal and, for a pause, no move is
+ * running. If `why_not` has a journal error, responds at once with a warning. */
+static void send_response_if_ready(struct control_client *client, const char *why_not)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
     char words[GROUP_TEXT_MAX];
     json_t *answer;
 
-    if (why_not == NULL && (group->recorded_seq < wait->record_seq ||
-                            (wait->quiet && is_under_way(group, words, sizeof words)))) {
+    if (why_not == NULL &&
+        (group->recorded_seq < wait->record_seq ||
+         (wait->awaits_idle && describe_running_move(group, words, sizeof words)))) {
         return;
     }
     answer = json_incref(wait->answer);
@@ -156,15 +152,15 @@ static void answer_if_due(struct control_client *client, const char *why_not)
         json_object_set_new(
             answer, "warning",
             json_sprintf(
-                "the order is in effect, but not in the journal yet, so a restart of batond would "
-                "lose it: %s",
+                "the command is in effect, but not in the journal yet, so a restart of batond "
+                "would lose it: %s",
                 why_not));
     }
-    control_wait_end(client);
+    control_wait_reset(client);
     control_send_ok(client, answer);
 }
 
-void control_wait_record(
+void control_wait_for_journal(
     struct control_client *client, const struct controller *controller, json_t *answer)
 {
     const struct group *group = controller_group(controller);
@@ -178,18 +174,19 @@ void control_wait_record(
     client->wait.answer = answer != NULL ? answer : json_object();
 }
 
-void control_wait_pause(
-    struct control_client *client, const struct controller *controller, json_t *answer, bool tells)
+void control_wait_for_pause(
+    struct control_client *client, const struct controller *controller, json_t *answer,
+    bool reports_move)
 {
     const struct group *group = controller_group(controller);
     char words[GROUP_TEXT_MAX];
 
-    if (!is_under_way(group, words, sizeof words)) {
-        control_wait_record(client, controller, answer);
+    if (!describe_running_move(group, words, sizeof words)) {
+        control_wait_for_journal(client, controller, answer);
         return;
     }
-    if (tells) {
-        control_send(
+    if (reports_move) {
+        control_send_progress(
             client, json_pack(
                         "{s:s,s:s,s:o}", "event", "waiting", "group", group->name, "text",
                         json_sprintf(
@@ -200,97 +197,102 @@ void control_wait_pause(
     client->wait.controller = controller;
     client->wait.record_seq = group->seq;
     client->wait.answer = answer;
-    client->wait.quiet = true;
+    client->wait.awaits_idle = true;
 }
 
-void control_wait_recorded(
+void control_wait_on_journal_write(
     struct control_client *client, const struct controller *controller, const char *why_not)
 {
     if (client->wait.controller == controller && client->wait.answer != NULL) {
-        answer_if_due(client, why_not);
+        send_response_if_ready(client, why_not);
     }
 }
 
-/* ---- A move -------------------------------------------------------------------------------- */
+/* ---- Moves --------------------------------------------------------------------------------- */
 
-/* A grant, and a step that was not needed, end without news of their own. */
-static void tell_silent_steps(
-    struct control_client *client, const struct group_record *news, const struct group_move *plan)
+/* Sends progress lines for the steps of a move that produce no event record: the grant of
+ * ownership, and skipped steps. */
+static void send_progress_for_silent_steps(
+    struct control_client *client, const struct group_record *record, const struct group_move *move)
 {
     struct control_wait *wait = &client->wait;
 
-    for (; wait->next_step < news->step && wait->next_step < plan->n_steps; wait->next_step++) {
-        struct group_record silent = *news;
+    for (; wait->next_step < record->step && wait->next_step < move->n_steps; wait->next_step++) {
+        struct group_record silent = *record;
 
         silent.step = wait->next_step;
-        silent.kind = GROUP_REC_STEP_BEGIN; /* whose sentence is its text alone */
-        text_copy(silent.text, sizeof silent.text, plan->steps[wait->next_step].detail);
-        if (plan->steps[wait->next_step].status >= GROUP_STEP_DONE) {
-            control_send(
-                client, control_json_news(wait->controller, client->control->setup.world, &silent));
+        /* the message of a STEP_BEGIN record is just its `text` field */
+        silent.kind = GROUP_REC_STEP_BEGIN;
+        text_copy(silent.text, sizeof silent.text, move->steps[wait->next_step].detail);
+        if (move->steps[wait->next_step].status >= GROUP_STEP_DONE) {
+            control_send_progress(
+                client, control_group_event_to_json(
+                            wait->controller, client->control->setup.world, &silent));
         }
     }
-    wait->next_step = news->step + 1;
+    wait->next_step = record->step + 1;
 }
 
-/* The way back is another plan. */
-static void follow_plan(struct control_client *client, const struct group_record *news)
+/* Makes the client follow a drill's next move when that begins: the failback has its own ID. */
+static void track_next_move_of_drill(
+    struct control_client *client, const struct group_record *record)
 {
     struct control_wait *wait = &client->wait;
-    const struct group_move *plan = &controller_group(wait->controller)->move;
+    const struct group_move *move = &controller_group(wait->controller)->move;
 
-    if (wait->drill && group_record_is_step(news) && plan->kind != GROUP_MOVE_NONE &&
-        plan->id != wait->move_id) {
-        wait->move_id = plan->id;
+    if (wait->drill && group_record_describes_step(record) && move->kind != GROUP_MOVE_NONE &&
+        move->id != wait->move_id) {
+        wait->move_id = move->id;
         wait->next_step = 0;
-        control_send(
-            client, control_json_plan_event(wait->controller, client->control->setup.world, plan));
+        control_send_progress(
+            client, control_json_move_event(wait->controller, client->control->setup.world, move));
     }
 }
 
-static bool is_last_word(const struct control_wait *wait, const struct group_record *news)
+static bool is_move_end_notice(const struct control_wait *wait, const struct group_record *record)
 {
     if (wait->drill) {
-        return group_record_is_notice(news) &&
-               (news->notice == GROUP_NOTICE_DRILLED || news->notice == GROUP_NOTICE_DRILL_FAILED);
+        return group_record_is_notice(record) && (record->notice == GROUP_NOTICE_DRILLED ||
+                                                  record->notice == GROUP_NOTICE_DRILL_FAILED);
     }
-    return group_record_is_notice(news) &&
-           (news->notice == GROUP_NOTICE_COMPLETED || news->notice == GROUP_NOTICE_CANCELLED ||
-            news->notice == GROUP_NOTICE_FAILED);
+    return group_record_is_notice(record) &&
+           (record->notice == GROUP_NOTICE_COMPLETED || record->notice == GROUP_NOTICE_CANCELLED ||
+            record->notice == GROUP_NOTICE_FAILED);
 }
 
-void control_wait_news(
-    struct control_client *client, const struct controller *controller,
-    const struct group_record *news, json_t *line)
+void control_wait_on_group_event(
+    struct control_client *client, const struct group_record *record, json_t *line)
 {
     struct control_wait *wait = &client->wait;
-    const struct group *group;
+    const struct group_move *move = &controller_group(wait->controller)->move;
 
     if (wait->answer != NULL) {
-        answer_if_due(client, NULL);
+        send_response_if_ready(client, NULL);
         return;
     }
     if (wait->in_store) {
-        control_peers_put(client, news);
+        control_respond_after_etcd_write(client, record);
         return;
     }
-    if (wait->passed_on) {
-        control_peers_news(client, news, line);
+    if (wait->forwarded) {
+        control_on_forwarded_move_event(client, record, line);
         return;
     }
-    follow_plan(client, news);
-    group = controller_group(controller);
-    if (group_record_is_step(news) && news->move_id == wait->move_id) {
-        tell_silent_steps(client, news, &group->move);
-        control_send(client, json_copy(line));
-    } else if (group_record_is_notice(news)) {
-        control_send(client, json_copy(line));
+    track_next_move_of_drill(client, record);
+    if (group_record_describes_step(record) && record->move_id == wait->move_id) {
+        send_progress_for_silent_steps(client, record, move);
+        control_send_progress(client, json_copy(line));
+    } else if (group_record_is_notice(record)) {
+        control_send_progress(client, json_copy(line));
     }
-    if (is_last_word(wait, news)) {
-        control_wait_verdict(
-            client, news->notice == GROUP_NOTICE_COMPLETED || news->notice == GROUP_NOTICE_DRILLED,
-            news->text);
-    } else if (!wait->drill && find_plan(wait) == NULL && !evtimer_pending(wait->gone, NULL)) {
-        evtimer_add(wait->gone, &last_word);
+    if (is_move_end_notice(wait, record)) {
+        control_wait_send_result(
+            client,
+            record->notice == GROUP_NOTICE_COMPLETED || record->notice == GROUP_NOTICE_DRILLED,
+            record->text);
+    } else if (
+        !wait->drill && (move->kind == GROUP_MOVE_NONE || move->id != wait->move_id) &&
+        !evtimer_pending(wait->timer, NULL)) {
+        evtimer_add(wait->timer, &final_notice_timeout);
     }
 }

@@ -13,8 +13,8 @@ int64_t datetime_now(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* "2h", "30m", "45s", "3d", "1h30m". */
-static bool parse_span(const char *text, int64_t *span_ms)
+/* Parses a duration such as "2h", "30m", "45s", "3d" or "1h30m". */
+static bool parse_duration(const char *text, int64_t *span_ms)
 {
     static const struct {
         const char *unit;
@@ -33,7 +33,7 @@ static bool parse_span(const char *text, int64_t *span_ms)
 
         if (strncmp(unit, units[i].unit, len) == 0 &&
             (unit[len] == '\0' ||
-             (units[i].ms > 1000 && strlen(text) < 24 && parse_span(unit + len, &rest_ms)))) {
+             (units[i].ms > 1000 && strlen(text) < 24 && parse_duration(unit + len, &rest_ms)))) {
             *span_ms = count * units[i].ms + rest_ms;
             return true;
         }
@@ -41,9 +41,10 @@ static bool parse_span(const char *text, int64_t *span_ms)
     return false;
 }
 
-/* `seconds_of` is mktime or timegm. They take 30 February for 2 March: what comes out is another
- * date, and the answer is false. So it is for years before 1970. */
-static bool wall_of(const struct tm *date, time_t (*seconds_of)(struct tm *), int64_t *wall_ms)
+/* Converts `date` with `seconds_of`, which is mktime or timegm. Returns false for years before
+ * 1970, and for a date that does not exist: those functions normalise 30 February to 2 March. */
+static bool convert_to_epoch_ms(
+    const struct tm *date, time_t (*seconds_of)(struct tm *), int64_t *wall_ms)
 {
     struct tm real = *date;
 
@@ -52,9 +53,8 @@ static bool wall_of(const struct tm *date, time_t (*seconds_of)(struct tm *), in
            real.tm_min == date->tm_min && real.tm_sec == date->tm_sec;
 }
 
-/* Returns what follows the date and its time of day, NULL where `text` does not begin with a date.
- */
-static const char *read_date(const char *text, struct tm *date, int *ms)
+/* Parses a date and an optional time of day. Returns the rest of `text`, or NULL on error. */
+static const char *parse_date_prefix(const char *text, struct tm *date, int *ms)
 {
     const char *rest = strptime(text, "%Y-%m-%d", date);
     int unit = 100;
@@ -74,14 +74,14 @@ static const char *read_date(const char *text, struct tm *date, int *ms)
     return rest;
 }
 
-bool datetime_sent(const char *text, int64_t *wall_ms)
+bool datetime_parse_rfc3339(const char *text, int64_t *wall_ms)
 {
     struct tm date = {0}, zone = {0};
     int ms = 0;
-    const char *rest = read_date(text, &date, &ms);
+    const char *rest = parse_date_prefix(text, &date, &ms);
 
     rest = rest != NULL ? strptime(rest, "%z", &zone) : NULL;
-    if (rest == NULL || *rest != '\0' || !wall_of(&date, timegm, wall_ms)) {
+    if (rest == NULL || *rest != '\0' || !convert_to_epoch_ms(&date, timegm, wall_ms)) {
         return false;
     }
     *wall_ms += ms - zone.tm_gmtoff * 1000;
@@ -92,20 +92,20 @@ static bool parse_date(const char *text, int64_t *wall_ms)
 {
     struct tm date = {.tm_isdst = -1};
     int ms = 0;
-    const char *rest = read_date(text, &date, &ms);
+    const char *rest = parse_date_prefix(text, &date, &ms);
 
     if (rest == NULL || *rest != '\0') {
-        return datetime_sent(text, wall_ms);
+        return datetime_parse_rfc3339(text, wall_ms);
     }
-    if (!wall_of(&date, mktime, wall_ms)) {
+    if (!convert_to_epoch_ms(&date, mktime, wall_ms)) {
         return false;
     }
     *wall_ms += ms;
     return true;
 }
 
-/* The next time that the clock shows it here. */
-static bool parse_clock(const char *text, int64_t now_ms, int64_t *wall_ms)
+/* Parses "HH:MM" as the next occurrence of that local time. */
+static bool parse_next_time_of_day(const char *text, int64_t now_ms, int64_t *wall_ms)
 {
     time_t now = (time_t)(now_ms / 1000);
     struct tm local, given = {0};
@@ -125,40 +125,41 @@ static bool parse_clock(const char *text, int64_t now_ms, int64_t *wall_ms)
     return true;
 }
 
-static enum baton_err refuse_time(const char *text, const char *right, struct baton_error *error)
+static enum baton_err fail_invalid_time(
+    const char *text, const char *right, struct baton_error *error)
 {
     return baton_fail(
-        error, BATON_INVALID, "%.100s: there is no such date or time; say %s", text, right);
+        error, BATON_INVALID, "%.100s: there is no such date or time; give %s", text, right);
 }
 
-enum baton_err datetime_ago(
+enum baton_err datetime_parse_past(
     const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error)
 {
     int64_t span_ms;
 
-    if (parse_span(text, &span_ms)) {
+    if (parse_duration(text, &span_ms)) {
         *wall_ms = now_ms - span_ms;
         return BATON_OK;
     }
     return parse_date(text, wall_ms)
                ? BATON_OK
-               : refuse_time(
+               : fail_invalid_time(
                      text,
                      "how long ago (30m, 2h, 3d) or when (2026-11-24T21:59:00Z, "
                      "\"2026-11-24 21:59\")",
                      error);
 }
 
-enum baton_err datetime_ahead(
+enum baton_err datetime_parse_future(
     const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error)
 {
     int64_t span_ms;
 
-    if (parse_span(text + (text[0] == '+'), &span_ms)) {
+    if (parse_duration(text + (text[0] == '+'), &span_ms)) {
         *wall_ms = now_ms + span_ms;
         return BATON_OK;
     }
-    return parse_clock(text, now_ms, wall_ms) || parse_date(text, wall_ms)
+    return parse_next_time_of_day(text, now_ms, wall_ms) || parse_date(text, wall_ms)
                ? BATON_OK
-               : refuse_time(text, "03:00, +2h or 2026-11-24T03:00:00Z", error);
+               : fail_invalid_time(text, "03:00, +2h or 2026-11-24T03:00:00Z", error);
 }

@@ -1,6 +1,6 @@
-/* Dates and times as people write them: "2026-11-24T21:59:00Z" (RFC 3339), also with a blank for
- * the T, without seconds, as a date alone, and without a zone in local time. One that does not
- * exist, such as 30 February or 25:00, is refused. All are ms since 1970. */
+/* Parses dates and times into milliseconds since 1970. The format is RFC 3339,
+ * "2026-11-24T21:59:00Z". A space may replace the T; the seconds, the time of day and the zone
+ * (then local time) may be omitted. A time that does not exist, such as 30 February, is refused. */
 #ifndef BATON_API_DATETIME_H
 #define BATON_API_DATETIME_H
 
@@ -9,17 +9,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* What has been: also "45s", "30m", "2h" or "3d" ago. BATON_INVALID says how it is written. */
-enum baton_err datetime_ago(
+/* Parses a date, or a duration before now such as "45s" or "3d". Returns BATON_INVALID with
+ * examples of valid input. */
+enum baton_err datetime_parse_past(
     const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error);
 
-/* What is to come: also "2h" or "+2h" from now, and "03:00", the next one in local time. A date may
- * be over. */
-enum baton_err datetime_ahead(
+/* Parses a date, a duration from now ("2h", "+2h"), or the next occurrence of a local time
+ * ("03:00"). A date in the past is accepted. */
+enum baton_err datetime_parse_future(
     const char *text, int64_t now_ms, int64_t *wall_ms, struct baton_error *error);
 
-/* What a program sends: a time of RFC 3339 with its zone; false where it is none. */
-bool datetime_sent(const char *text, int64_t *wall_ms);
+/* Parses an RFC 3339 time that includes its zone. Returns false if `text` is invalid. */
+bool datetime_parse_rfc3339(const char *text, int64_t *wall_ms);
 
 int64_t datetime_now(void);
 

@@ -11,30 +11,30 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define CALLERS_MAX 64   /* One more pushes out the oldest, so idle callers block nobody. */
-#define REQUEST_MAX 2048 /* Bytes. A longer request is answered by its beginning. */
+#define CALLERS_MAX 64   /* connection limit; a new connection evicts the oldest */
+#define REQUEST_MAX 2048 /* bytes of an HTTP request that are read; the rest is ignored */
 
 static const struct timeval each_second = {1, 0};
-static const struct timeval patience = {5, 0};
+static const struct timeval request_timeout = {5, 0};
 
 struct caller {
     struct health *health;
-    struct event *readable; /* NULL: this place is free. */
+    struct event *readable; /* read event of the connection; NULL if this struct is unused */
     size_t used;
     char request[REQUEST_MAX];
 };
 
 struct health {
     struct control *control;
-    char where[80];         /* "10.9.0.1:7401", "[::]:7401" */
-    struct event *listener; /* NULL: it does not listen yet. */
+    char where[80];         /* listen address: "10.9.0.1:7401", "[::]:7401" */
+    struct event *listener; /* NULL until the socket is listening */
     struct event *tick;
     bool warned;
     unsigned next;
     struct caller caller[CALLERS_MAX];
 };
 
-static void close_event(struct event **event)
+static void free_event_and_close_fd(struct event **event)
 {
     if (*event != NULL) {
         int fd = event_get_fd(*event);
@@ -45,10 +45,9 @@ static void close_event(struct event **event)
     }
 }
 
-/* ---- A request ------------------------------------------------------------------------------ */
-
-/* Any method is accepted: HAProxy asks with OPTIONS by default. */
-static bool is_served_here(const struct control *control, const char *request)
+/* Returns true if this node serves the group that the request's path names. Any HTTP method is
+ * accepted, because HAProxy uses OPTIONS by default. */
+static bool is_group_served_by_this_node(const struct control *control, const char *request)
 {
     const struct control_setup *setup = &control->setup;
     const char *path = request + strcspn(request, " \n");
@@ -64,27 +63,30 @@ static bool is_served_here(const struct control *control, const char *request)
 
         if (len == 0 ? setup->n_controllers == 1
                      : len == strlen(group->name) && memcmp(path, group->name, len) == 0) {
-            return group_serves_here(group, world_now_ms(setup->world));
+            return group_is_serving_locally(group, world_now_ms(setup->world));
         }
     }
     return false;
 }
 
-static void answer_caller(const struct caller *caller, int fd)
+static void send_health_response(const struct caller *caller, int fd)
 {
     char answer[128];
     int len = snprintf(
         answer, sizeof answer,
         "HTTP/1.1 %s\r\nContent-Length: 0\r\nCache-Control: no-store\r\nConnection: close\r\n\r\n",
-        is_served_here(caller->health->control, caller->request) ? "200 OK"
-                                                                 : "503 Service Unavailable");
+        is_group_served_by_this_node(caller->health->control, caller->request)
+            ? "200 OK"
+            : "503 Service Unavailable");
 
-    /* A new socket has room for it. If the caller has gone, nobody misses it. */
+    /* The response fits into a new socket's send buffer. An error means that the client has
+     * gone. */
     (void)send(fd, answer, (size_t)len, MSG_NOSIGNAL);
 }
 
-/* It waits for the end of the headers: closing with unread bytes would reset the connection. */
-static void on_request_bytes(evutil_socket_t fd, short what, void *arg)
+/* Responds only after the end of the headers: closing with unread bytes would reset the
+ * connection. */
+static void on_health_request_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct caller *caller = arg;
     ssize_t n = (what & EV_READ) != 0
@@ -98,38 +100,38 @@ static void on_request_bytes(evutil_socket_t fd, short what, void *arg)
             strstr(caller->request, "\n\n") == NULL) {
             return;
         }
-        answer_caller(caller, fd);
+        send_health_response(caller, fd);
     }
-    close_event(&caller->readable);
+    free_event_and_close_fd(&caller->readable);
 }
 
-/* ---- Listening ------------------------------------------------------------------------------ */
-
-/* It accepts one caller in each turn of the loop, so that a flood does not delay a renewal. */
-static void on_caller(evutil_socket_t listener, short what, void *arg)
+/* Accepts one connection per loop iteration, so that a flood can't delay a lease renewal. */
+static void on_health_connection(evutil_socket_t listener, short what, void *arg)
 {
     struct health *health = arg;
+    /* cppcheck-suppress nullPointer ; accept4 allows NULL for the address */
     int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     struct caller *caller;
 
     (void)what;
     if (fd < 0) {
-        if (errno != EAGAIN && errno != ECONNABORTED) { /* It would spin; the tick resumes it. */
+        /* Avoid a busy loop on a persistent error; the timer re-enables the listener. */
+        if (errno != EAGAIN && errno != ECONNABORTED) {
             event_del(health->listener);
         }
         return;
     }
     caller = &health->caller[health->next++ % CALLERS_MAX];
-    close_event(&caller->readable);
+    free_event_and_close_fd(&caller->readable);
     caller->health = health;
     caller->used = 0;
-    caller->readable =
-        event_new(health->control->setup.base, fd, EV_READ | EV_PERSIST, on_request_bytes, caller);
-    event_add(caller->readable, &patience);
+    caller->readable = event_new(
+        health->control->setup.base, fd, EV_READ | EV_PERSIST, on_health_request_readable, caller);
+    event_add(caller->readable, &request_timeout);
 }
 
-/* Returns the socket, or -1 with errno. */
-static int listen_at(const char *where)
+/* Opens a listening socket on `where`. Returns the descriptor, or -1 with errno set. */
+static int open_listen_socket(const char *where)
 {
     struct sockaddr_storage address = {0};
     int len = sizeof address, fd, why;
@@ -147,38 +149,36 @@ static int listen_at(const char *where)
     return -1;
 }
 
-static void keep_listening(struct health *health)
+static void ensure_listening(struct health *health)
 {
-    char text[320];
-
     if (health->listener == NULL) {
-        int fd = listen_at(health->where);
+        int fd = open_listen_socket(health->where);
 
         if (fd < 0) {
-            snprintf(
-                text, sizeof text,
-                "the health address can't listen on %s: %s. Load balancers send no client to this "
-                "server. Free the port, or correct <health>; trying again each second",
-                health->where, strerror(errno));
             if (!health->warned) {
-                control_say(health->control, WORLD_ALERT, text);
+                control_log(
+                    health->control, WORLD_ALERT,
+                    "the health address can't listen on %s: %s. Load balancers send no client to "
+                    "this server. Free the port, or correct <health>; trying again each second",
+                    health->where, strerror(errno));
             }
             health->warned = true;
             return;
         }
-        snprintf(text, sizeof text, "the health address listens on %s", health->where);
-        control_say(health->control, WORLD_INFO, text);
-        health->listener =
-            event_new(health->control->setup.base, fd, EV_READ | EV_PERSIST, on_caller, health);
+        control_log(
+            health->control, WORLD_INFO, "the health endpoint for load balancers listens on %s",
+            health->where);
+        health->listener = event_new(
+            health->control->setup.base, fd, EV_READ | EV_PERSIST, on_health_connection, health);
     }
     event_add(health->listener, NULL);
 }
 
-static void on_health_tick(evutil_socket_t fd, short what, void *arg)
+static void on_listen_retry_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    keep_listening(arg);
+    ensure_listening(arg);
 }
 
 struct health *health_new(struct control *control, const char *address, int port)
@@ -189,9 +189,9 @@ struct health *health_new(struct control *control, const char *address, int port
     snprintf(
         health->where, sizeof health->where, strchr(address, ':') != NULL ? "[%s]:%d" : "%s:%d",
         address, port);
-    health->tick = event_new(control->setup.base, -1, EV_PERSIST, on_health_tick, health);
+    health->tick = event_new(control->setup.base, -1, EV_PERSIST, on_listen_retry_timer, health);
     event_add(health->tick, &each_second);
-    keep_listening(health);
+    ensure_listening(health);
     return health;
 }
 
@@ -201,9 +201,9 @@ void health_free(struct health *health)
         return;
     }
     for (int i = 0; i < CALLERS_MAX; i++) {
-        close_event(&health->caller[i].readable);
+        free_event_and_close_fd(&health->caller[i].readable);
     }
-    close_event(&health->listener);
+    free_event_and_close_fd(&health->listener);
     event_free(health->tick);
     free(health);
 }

@@ -1,16 +1,15 @@
-/* What only looks. */
+/* Handlers of the read-only requests. */
 #include "api/command.h"
 #include "api/status/fsm_json.h"
 #include "engine/pool/pool.h"
-#include <stdio.h>
 
-void queries_health(struct control_client *client, const struct command *command)
+void queries_get_health(struct control_client *client, const struct command *command)
 {
     (void)command;
     control_send_ok(client, NULL);
 }
 
-void queries_whoami(struct control_client *client, const struct command *command)
+void queries_get_caller_identity(struct control_client *client, const struct command *command)
 {
     struct world *world = client->control->setup.world;
 
@@ -22,33 +21,31 @@ void queries_whoami(struct control_client *client, const struct command *command
                     control_json_time(world->ops->wall_ms(world))));
 }
 
-void queries_machine(struct control_client *client, const struct command *command)
+void queries_get_state_machine(struct control_client *client, const struct command *command)
 {
     (void)command;
-    control_send_ok(client, json_pack("{s:o}", "machine", control_json_machine()));
+    control_send_ok(client, json_pack("{s:o}", "machine", control_json_state_machine()));
 }
 
-/* Where others watch the rest. */
-static json_t *pool_json(const struct pool *pool)
+static json_t *controller_pool_to_json(const struct pool *pool)
 {
-    json_t *there = json_array();
+    json_t *running = json_array();
     struct pool_state state;
     int i;
 
-    pool_look(pool, &state);
+    controller_pool_get_state(pool, &state);
     for (i = 0; i < state.n_controllers; i++) {
-        json_array_append_new(there, text_json(pool_controller(pool, i)));
+        json_array_append_new(running, text_to_json_string(pool_controller_name(pool, i)));
     }
     return json_pack(
-        "{s:o,s:o,s:i,s:i,s:o,s:o}", "self", text_json(pool_self(pool)), "there", there, "groups",
-        state.n_groups, "here", state.n_here, "other",
-        state.other[0] != '\0' ? text_json(state.other) : json_null(), "error",
-        state.why[0] != '\0' ? text_json(state.why) : json_null());
+        "{s:o,s:o,s:i,s:i,s:o,s:o}", "self", text_to_json_string(pool_own_controller_name(pool)),
+        "running", running, "groups", state.n_groups, "here", state.n_here, "other",
+        control_json_optional_text(state.other), "error", control_json_optional_text(state.why));
 }
 
-/* All groups, or with a "limit" so many after the first `after`: if there are more, "after" says
- * what they are asked with. */
-static void put_groups(
+/* Adds the groups to the response: all, or at most `limit` after skipping `after`. If more remain,
+ * the response's "after" is the offset of the next page. */
+static void add_paginated_groups(
     json_t *answer, const struct control_setup *setup, const struct command *command)
 {
     json_t *groups = json_array();
@@ -64,17 +61,15 @@ static void put_groups(
     json_object_set_new(answer, "groups", groups);
 }
 
-void queries_status(struct control_client *client, const struct command *command)
+void queries_list_groups(struct control_client *client, const struct command *command)
 {
     const struct control_setup *setup = &client->control->setup;
     struct controller *only = NULL;
-    struct baton_error error;
     json_t *answer;
 
     if (command->group != NULL) {
-        only = control_find(client->control, command->group, &error);
+        only = control_require_group(client, command->group);
         if (only == NULL) {
-            control_send_failed(client, &error);
             return;
         }
     }
@@ -82,48 +77,44 @@ void queries_status(struct control_client *client, const struct command *command
         "{s:s,s:o}", "version", BATON_VERSION, "time",
         control_json_time(setup->world->ops->wall_ms(setup->world)));
     if (only == NULL) {
-        put_groups(answer, setup, command);
+        add_paginated_groups(answer, setup, command);
     } else {
         json_object_set_new(
             answer, "groups", json_pack("[o]", control_json_group(only, setup->world)));
     }
     if (setup->pool != NULL) {
-        json_object_set_new(answer, "controllers", pool_json(setup->pool));
+        json_object_set_new(answer, "controllers", controller_pool_to_json(setup->pool));
     }
     control_send_ok(client, answer);
 }
 
-void queries_why(struct control_client *client, const struct command *command)
+void queries_get_group(struct control_client *client, const struct command *command)
 {
-    struct baton_error error;
-    struct controller *controller = control_find(client->control, command->group, &error);
+    struct controller *controller = control_require_group(client, command->group);
+    struct world *world = client->control->setup.world;
 
-    if (controller == NULL) {
-        control_send_failed(client, &error);
-        return;
+    if (controller != NULL) {
+        control_send_ok(client, json_pack("{s:o}", "group", control_json_group(controller, world)));
     }
-    control_send_ok(
-        client,
-        json_pack("{s:o}", "group", control_json_group(controller, client->control->setup.world)));
 }
 
-static void on_rows(void *arg, json_t *rows, const struct baton_error *failed)
+static void on_history_rows(void *arg, json_t *rows, const struct baton_error *failed)
 {
-    struct control_client *client = control_question_end(arg);
+    struct control_client *client = control_end_async_request(arg);
 
     if (client == NULL) {
         json_decref(rows);
         return;
     }
     if (failed != NULL) {
-        control_send_failed(client, failed);
+        control_send_baton_error(client, failed);
         json_decref(rows);
     } else {
         control_send_ok(client, json_pack("{s:o}", "rows", rows));
     }
 }
 
-void queries_history(struct control_client *client, const struct command *command)
+void queries_get_history(struct control_client *client, const struct command *command)
 {
     struct journal_query query = {
         .group = command->group,
@@ -134,18 +125,17 @@ void queries_history(struct control_client *client, const struct command *comman
         .since_ms = command->since_ms,
         .until_ms = command->until_ms,
         .after_id = command->after,
-        .limit = command->limit > 0 && command->limit < CONTROL_ROWS_MAX ? (int)command->limit : 0,
+        .limit = command->limit < CONTROL_ROWS_MAX ? (int)command->limit : CONTROL_ROWS_MAX,
         .observations = command->observations,
     };
     struct baton_error error;
 
-    if (command->limit >= CONTROL_ROWS_MAX) {
-        query.limit = CONTROL_ROWS_MAX;
-    }
-    if (command->group != NULL && !control_has_history(client->control, command->group, &error)) {
-        control_send_failed(client, &error);
+    if (command->group != NULL &&
+        !control_is_known_group(client->control, command->group, &error)) {
+        control_send_baton_error(client, &error);
         return;
     }
-    journal_history(
-        client->control->setup.journal, &query, on_rows, control_question_begin(client));
+    journal_query_history(
+        client->control->setup.journal, &query, on_history_rows,
+        control_begin_async_request(client));
 }

@@ -1,5 +1,6 @@
 #include "api/tokens.h"
 
+#include "base/names.h"
 #include "base/text.h"
 #include "system/json_file.h"
 
@@ -16,20 +17,18 @@
 #include <unistd.h>
 
 #define RANDOM_BYTES   20
-#define FILE_BYTES_MAX ((size_t)256 * 1024) /* TOKENS_MAX of them are some 80 KiB */
+#define FILE_BYTES_MAX ((size_t)256 * 1024) /* size limit of the API token file */
 
 struct tokens {
     char *directory, *file;
-    struct baton_error wrong; /* with the file */
+    struct baton_error load_error; /* error from the last read of the token file */
     int count;
     struct token token[TOKENS_MAX];
 };
 
 static const char *const roles[] = {"observer", "operator"};
 
-/* ---- Digits --------------------------------------------------------------------------- */
-
-static void to_hex(const unsigned char *bytes, size_t len, char *text)
+static void encode_hex(const unsigned char *bytes, size_t len, char *text)
 {
     size_t i;
 
@@ -38,56 +37,55 @@ static void to_hex(const unsigned char *bytes, size_t len, char *text)
     }
 }
 
-static bool from_hex(const char *text, unsigned char *bytes, size_t len)
+static bool decode_hex(const char *text, unsigned char *bytes, size_t len)
 {
     size_t got;
 
     return OPENSSL_hexstr2buf_ex(bytes, len, &got, text, '\0') == 1 && got == len;
 }
 
-static bool hash(const char *text, unsigned char out[32])
+static bool hash_token(const char *text, unsigned char out[32])
 {
     return EVP_Digest(text, strlen(text), out, NULL, EVP_sha256(), NULL) == 1;
 }
 
-/* ---- The file ------------------------------------------------------------------------- */
-
-static json_t *tokens_describe(const struct token *token)
+static json_t *token_to_json(const struct token *token)
 {
     char hex[65];
 
-    to_hex(token->hash, sizeof token->hash, hex);
+    encode_hex(token->hash, sizeof token->hash, hex);
     return json_pack(
-        "{s:s,s:s,s:I,s:I,s:s}", "name", token->name, "role", roles[token->may_act], "made_ms",
-        (json_int_t)token->made_ms, "expires_ms", (json_int_t)token->expires_ms, "sha256", hex);
+        "{s:s,s:s,s:I,s:I,s:s}", "name", token->name, "role", roles[token->may_act], "created_ms",
+        (json_int_t)token->created_ms, "expires_ms", (json_int_t)token->expires_ms, "sha256", hex);
 }
 
-static bool understand(json_t *object, struct token *token)
+static bool parse_token(json_t *object, struct token *token)
 {
     const char *name, *role, *hex;
-    json_int_t made_ms, expires_ms;
+    json_int_t created_ms, expires_ms;
 
     if (json_unpack(
-            object, "{s:s,s:s,s:I,s:I,s:s}", "name", &name, "role", &role, "made_ms", &made_ms,
-            "expires_ms", &expires_ms, "sha256", &hex) != 0 ||
-        strlen(name) >= sizeof token->name || !from_hex(hex, token->hash, sizeof token->hash)) {
+            object, "{s:s,s:s,s:I,s:I,s:s}", "name", &name, "role", &role, "created_ms",
+            &created_ms, "expires_ms", &expires_ms, "sha256", &hex) != 0 ||
+        strlen(name) >= sizeof token->name || !decode_hex(hex, token->hash, sizeof token->hash)) {
         return false;
     }
     snprintf(token->name, sizeof token->name, "%s", name);
     token->may_act = strcmp(role, roles[1]) == 0;
-    token->made_ms = made_ms;
+    token->created_ms = created_ms;
     token->expires_ms = expires_ms;
     return token->may_act || strcmp(role, roles[0]) == 0;
 }
 
-static enum baton_err is_usable(const struct tokens *tokens, struct baton_error *error)
+static enum baton_err get_token_file_load_error(
+    const struct tokens *tokens, struct baton_error *error)
 {
-    return tokens->wrong.code == BATON_OK
+    return tokens->load_error.code == BATON_OK
                ? BATON_OK
-               : baton_fail(error, tokens->wrong.code, "%s", tokens->wrong.text);
+               : baton_fail(error, tokens->load_error.code, "%s", tokens->load_error.text);
 }
 
-static enum baton_err read_file(struct tokens *tokens, struct baton_error *error)
+static enum baton_err read_token_file(struct tokens *tokens, struct baton_error *error)
 {
     int fd = open(tokens->file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     enum baton_err err = BATON_OK;
@@ -114,7 +112,7 @@ static enum baton_err read_file(struct tokens *tokens, struct baton_error *error
     close(fd);
     json_array_foreach(list, i, one)
     {
-        if (tokens->count == TOKENS_MAX || !understand(one, &tokens->token[tokens->count])) {
+        if (tokens->count == TOKENS_MAX || !parse_token(one, &tokens->token[tokens->count])) {
             err = BATON_INVALID;
             break;
         }
@@ -124,9 +122,9 @@ static enum baton_err read_file(struct tokens *tokens, struct baton_error *error
         tokens->count = 0;
         err = baton_fail(
             error, BATON_INVALID,
-            "%s: %s, so no token is accepted: remove it, reload, and make new ones by baton token "
-            "add",
-            tokens->file, list == NULL ? where.text : "this is not a list of tokens");
+            "%s: %s, so no token is accepted: remove the file, reload, and create new tokens with "
+            "baton token add",
+            tokens->file, list == NULL ? where.text : "the file is not a JSON list of API tokens");
     }
     json_decref(list);
     return err;
@@ -135,34 +133,34 @@ static enum baton_err read_file(struct tokens *tokens, struct baton_error *error
 enum baton_err tokens_read(struct tokens *tokens, struct baton_error *error)
 {
     tokens->count = 0;
-    tokens->wrong = (struct baton_error){0};
-    read_file(tokens, &tokens->wrong);
-    return is_usable(tokens, error);
+    tokens->load_error = (struct baton_error){0};
+    read_token_file(tokens, &tokens->load_error);
+    return get_token_file_load_error(tokens, error);
 }
 
-/* Complete or not at all: beside it, synced, then in its place. */
-static enum baton_err write_file(const struct tokens *tokens, struct baton_error *error)
+/* Replaces the token file atomically: writes a temporary file, syncs it, and renames it. */
+static enum baton_err write_token_file(const struct tokens *tokens, struct baton_error *error)
 {
     json_t *list = json_array();
-    char *beside, *text;
+    char *temporary, *text;
     enum baton_err err = BATON_OK;
     int i, fd, folder;
 
     for (i = 0; i < tokens->count; i++) {
-        json_array_append_new(list, tokens_describe(&tokens->token[i]));
+        json_array_append_new(list, token_to_json(&tokens->token[i]));
     }
     text = json_dumps(list, JSON_INDENT(2));
     json_decref(list);
-    beside = text_format("%s.new", tokens->file);
-    unlink(beside);
-    fd = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    temporary = text_format_alloc("%s.new", tokens->file);
+    unlink(temporary);
+    fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     folder = open(tokens->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || folder < 0 || write(fd, text, strlen(text)) != (ssize_t)strlen(text) ||
-        fsync(fd) != 0 || rename(beside, tokens->file) != 0 || fsync(folder) != 0) {
+        fsync(fd) != 0 || rename(temporary, tokens->file) != 0 || fsync(folder) != 0) {
         err = baton_fail(
             error, BATON_IO, "%s: can't write it: %s; nothing has changed", tokens->file,
             strerror(errno));
-        unlink(beside);
+        unlink(temporary);
     }
     if (fd >= 0) {
         close(fd);
@@ -170,12 +168,10 @@ static enum baton_err write_file(const struct tokens *tokens, struct baton_error
     if (folder >= 0) {
         close(folder);
     }
-    free(beside);
+    free(temporary);
     free(text);
     return err;
 }
-
-/* ---- The calls ------------------------------------------------------------------------ */
 
 enum baton_err tokens_open(const char *directory, struct tokens **out, struct baton_error *error)
 {
@@ -183,7 +179,7 @@ enum baton_err tokens_open(const char *directory, struct tokens **out, struct ba
 
     *out = tokens;
     tokens->directory = strdup(directory);
-    tokens->file = text_format("%s/" TOKENS_FILE, directory);
+    tokens->file = text_format_alloc("%s/" TOKENS_FILE, directory);
     return tokens_read(tokens, error);
 }
 
@@ -196,7 +192,7 @@ void tokens_free(struct tokens *tokens)
     }
 }
 
-const struct token *tokens_find(
+const struct token *tokens_find_unexpired_by_secret(
     const struct tokens *tokens, const char *text, int64_t wall_ms, bool *expired)
 {
     unsigned char wanted[32];
@@ -204,7 +200,7 @@ const struct token *tokens_find(
     int i;
 
     *expired = false;
-    if (tokens == NULL || !hash(text, wanted)) {
+    if (!hash_token(text, wanted)) {
         return NULL;
     }
     for (i = 0; i < tokens->count; i++) {
@@ -219,19 +215,7 @@ const struct token *tokens_find(
     return found;
 }
 
-static int find_name(const struct tokens *tokens, const char *name)
-{
-    int i;
-
-    for (i = 0; i < tokens->count; i++) {
-        if (strcmp(tokens->token[i].name, name) == 0) {
-            return i;
-        }
-    }
-    return -1;
-}
-
-static bool is_name(const char *name)
+static bool is_valid_token_name(const char *name)
 {
     size_t i;
 
@@ -243,26 +227,26 @@ static bool is_name(const char *name)
     return i > 0 && i < TOKEN_NAME_MAX;
 }
 
-enum baton_err tokens_add(
+enum baton_err tokens_generate_and_save(
     struct tokens *tokens, const char *name, bool may_act, int64_t wall_ms, int64_t expires_ms,
     char text[TOKEN_TEXT_SIZE], struct baton_error *error)
 {
     struct token *token = &tokens->token[tokens->count];
     unsigned char bytes[RANDOM_BYTES];
 
-    if (is_usable(tokens, error) != BATON_OK) {
-        return tokens->wrong.code;
+    if (get_token_file_load_error(tokens, error) != BATON_OK) {
+        return tokens->load_error.code;
     }
-    if (!is_name(name)) {
+    if (!is_valid_token_name(name)) {
         return baton_fail(
             error, BATON_INVALID,
             "\"%.64s\" is not a valid token name: letters, digits and . _ - @, %d at most", name,
             TOKEN_NAME_MAX - 1);
     }
-    if (find_name(tokens, name) >= 0) {
+    if (names_find(NAMES_OF(tokens->token, tokens->count), name) >= 0) {
         return baton_fail(
             error, BATON_REFUSED,
-            "there is a token \"%s\" already; remove it first, or take another name", name);
+            "there is a token \"%s\" already; remove it first, or choose another name", name);
     }
     if (tokens->count == TOKENS_MAX) {
         return baton_fail(
@@ -270,19 +254,20 @@ enum baton_err tokens_add(
             TOKENS_MAX);
     }
     if (RAND_bytes(bytes, sizeof bytes) != 1) {
-        return baton_fail(error, BATON_IO, "this machine has no random numbers now; try again");
+        return baton_fail(
+            error, BATON_IO, "OpenSSL can't generate random bytes for the token; try again");
     }
-    to_hex(bytes, sizeof bytes, text + snprintf(text, TOKEN_TEXT_SIZE, "baton_"));
+    encode_hex(bytes, sizeof bytes, text + snprintf(text, TOKEN_TEXT_SIZE, "baton_"));
     memset(token, 0, sizeof *token);
     snprintf(token->name, sizeof token->name, "%s", name);
     token->may_act = may_act;
-    token->made_ms = wall_ms;
+    token->created_ms = wall_ms;
     token->expires_ms = expires_ms;
-    if (!hash(text, token->hash)) {
+    if (!hash_token(text, token->hash)) {
         return baton_fail(error, BATON_IO, "OpenSSL can't hash the token with SHA-256");
     }
     tokens->count++;
-    if (write_file(tokens, error) != BATON_OK) {
+    if (write_token_file(tokens, error) != BATON_OK) {
         tokens->count--;
         return BATON_IO;
     }
@@ -291,20 +276,19 @@ enum baton_err tokens_add(
 
 enum baton_err tokens_remove(struct tokens *tokens, const char *name, struct baton_error *error)
 {
-    int at = find_name(tokens, name);
+    int at = names_find(NAMES_OF(tokens->token, tokens->count), name);
     struct token removed;
 
-    if (is_usable(tokens, error) != BATON_OK) {
-        return tokens->wrong.code;
+    if (get_token_file_load_error(tokens, error) != BATON_OK) {
+        return tokens->load_error.code;
     }
     if (at < 0) {
         return baton_fail(
-            error, BATON_NOT_FOUND, "no token \"%.64s\"; baton token list says which there are",
-            name);
+            error, BATON_NOT_FOUND, "no token \"%.64s\"; baton token list shows all tokens", name);
     }
     removed = tokens->token[at];
     tokens->token[at] = tokens->token[--tokens->count];
-    if (write_file(tokens, error) != BATON_OK) {
+    if (write_token_file(tokens, error) != BATON_OK) {
         tokens->token[tokens->count++] = tokens->token[at];
         tokens->token[at] = removed;
         return BATON_IO;
@@ -317,7 +301,7 @@ int tokens_count(const struct tokens *tokens)
     return tokens->count;
 }
 
-const struct token *tokens_at(const struct tokens *tokens, int index)
+const struct token *tokens_get_by_index(const struct tokens *tokens, int index)
 {
     return &tokens->token[index];
 }

@@ -1,9 +1,8 @@
-/* Who may come in by the API: names, roles, and the SHA-256 of each one's token.
+/* Stores the API's access tokens: the name, role and SHA-256 hash of each.
  *
- * A token is 160 random bits, so its plain SHA-256 gives nothing away to who reads the file. The
- * token itself is said once, when it is made. The file is in the state directory, for its owner
- * only, and is replaced as a whole.
- */
+ * A token is 160 random bits, so its unsalted hash reveals nothing to a reader of the file. The
+ * token itself is shown only once, when it is created. The file is in the state directory, has mode
+ * 0600, and is replaced atomically. */
 #ifndef BATON_API_TOKENS_H
 #define BATON_API_TOKENS_H
 
@@ -16,36 +15,38 @@
 #define TOKENS_FILE     "api-tokens.json"
 #define TOKENS_MAX      256
 #define TOKEN_NAME_MAX  64
-#define TOKEN_TEXT_SIZE 48 /* "baton_", 40 digits, the end */
+#define TOKEN_TEXT_SIZE 48 /* "baton_", 40 hex digits and a NUL */
 
 struct token {
     char name[TOKEN_NAME_MAX];
-    bool may_act;                /* operator; else observer */
-    int64_t made_ms, expires_ms; /* wall; 0: never */
+    bool may_act;                   /* true: operator role; false: observer */
+    int64_t created_ms, expires_ms; /* wall-clock times; expires_ms 0: never expires */
     unsigned char hash[32];
 };
 
 struct tokens;
 
-/* Without the file there are none. BATON_INVALID where it can't be understood, or others may write
- * it: better nobody than anybody. */
+/* Loads the token file; a missing file means no tokens. If the file is malformed or writable by
+ * other users, returns BATON_INVALID and accepts no token. */
 enum baton_err tokens_open(const char *directory, struct tokens **out, struct baton_error *error);
-/* The file anew. Until it can be used nothing is written over it. */
+/* Rereads the token file. After an error, tokens can't be added or removed until a read
+ * succeeds. */
 enum baton_err tokens_read(struct tokens *tokens, struct baton_error *error);
-void tokens_free(struct tokens *tokens); /* NULL is fine */
+void tokens_free(struct tokens *tokens); /* accepts NULL */
 
-/* Whose is it? NULL: nobody's. `*expired`: it was somebody's. Valid until the next change. */
-const struct token *tokens_find(
+/* Returns the API token whose secret is `text`, valid until the tokens change. Returns NULL if the
+ * token is unknown or has expired; `*expired` distinguishes the two. */
+const struct token *tokens_find_unexpired_by_secret(
     const struct tokens *tokens, const char *text, int64_t wall_ms, bool *expired);
 
-/* A new one; `text` is what its owner shows from now on. Durable when it returns BATON_OK, else
- * nothing has changed. BATON_REFUSED: the name is taken. */
-enum baton_err tokens_add(
+/* Creates a token and writes its secret to `text`. On BATON_OK the token is on disk; otherwise
+ * nothing has changed. Returns BATON_REFUSED if the name is in use. */
+enum baton_err tokens_generate_and_save(
     struct tokens *tokens, const char *name, bool may_act, int64_t wall_ms, int64_t expires_ms,
     char text[TOKEN_TEXT_SIZE], struct baton_error *error);
 enum baton_err tokens_remove(struct tokens *tokens, const char *name, struct baton_error *error);
 
 int tokens_count(const struct tokens *tokens);
-const struct token *tokens_at(const struct tokens *tokens, int index);
+const struct token *tokens_get_by_index(const struct tokens *tokens, int index);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 void base64_encode_into(char *text, const char *data, size_t len)
 {
@@ -15,14 +15,14 @@ void base64_encode_into(char *text, const char *data, size_t len)
 
         three |= i + 1 < len ? (unsigned)in[i + 1] << 8 : 0;
         three |= i + 2 < len ? (unsigned)in[i + 2] : 0;
-        *text++ = letters[three >> 18];
-        *text++ = letters[three >> 12 & 63];
-        *text++ = (char)(i + 1 < len ? letters[three >> 6 & 63] : '=');
-        *text++ = (char)(i + 2 < len ? letters[three & 63] : '=');
+        *text++ = alphabet[three >> 18];
+        *text++ = alphabet[three >> 12 & 63];
+        *text++ = (char)(i + 1 < len ? alphabet[three >> 6 & 63] : '=');
+        *text++ = (char)(i + 2 < len ? alphabet[three & 63] : '=');
     }
 }
 
-static int value_of(char letter)
+static int decode_digit(char letter)
 {
     if (letter >= 'A' && letter <= 'Z') {
         return letter - 'A';
@@ -47,7 +47,7 @@ size_t base64_decode_into(char *data, const char *text, size_t len)
     n -= n > 0 && text[n - 1] == '=' ? 1 : 0;
     n -= n > 0 && text[n - 1] == '=' ? 1 : 0;
     for (size_t i = 0; i < n; i++) {
-        int value = value_of(text[i]);
+        int value = decode_digit(text[i]);
 
         if (value < 0) {
             return SIZE_MAX;

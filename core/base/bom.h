@@ -1,11 +1,11 @@
-/* The byte order mark of UTF-8, which Windows' editors begin a text with. */
+/* Skips the UTF-8 byte order mark (BOM) that Windows editors write at the start of a file. */
 #ifndef BATON_BASE_BOM_H
 #define BATON_BASE_BOM_H
 
 #include <stddef.h>
 #include <string.h>
 
-/* What comes after it; `len` is then as much less. */
+/* Returns `text` without a leading byte order mark, and reduces `len` accordingly. */
 static inline const char *bom_skip(const char *text, size_t *len)
 {
     if (*len >= 3 && memcmp(text, "\xEF\xBB\xBF", 3) == 0) {

@@ -4,8 +4,8 @@
 
 #define DAY_MS INT64_C(86400000)
 
-/* Days to a date of the Gregorian calendar, with years that begin in March. */
-const char *date_text(int64_t wall_ms, bool with_ms, char text[DATE_SIZE])
+/* Converts days since 1970 to a Gregorian date; the calculation uses years that begin in March. */
+const char *date_format(int64_t wall_ms, bool with_ms, char text[DATE_SIZE])
 {
     int64_t wall = wall_ms > 0 ? wall_ms : 0;
     int64_t days = wall / DAY_MS + 719468, era = days / 146097, day = days % 146097, year, month;
@@ -27,7 +27,7 @@ const char *date_text(int64_t wall_ms, bool with_ms, char text[DATE_SIZE])
     return text;
 }
 
-static void two_units(
+static void format_two_units(
     char *text, size_t size, long long large, const char *unit, long long small,
     const char *small_unit)
 {
@@ -38,7 +38,7 @@ static void two_units(
     }
 }
 
-const char *date_span(int64_t ms, char *text, size_t size)
+const char *date_format_duration(int64_t ms, char *text, size_t size)
 {
     long long s = ms / 1000;
 
@@ -49,11 +49,11 @@ const char *date_span(int64_t ms, char *text, size_t size)
     } else if (s < 60) {
         snprintf(text, size, "%lld s", s);
     } else if (s < 3600) {
-        two_units(text, size, s / 60, "min", s % 60, "s");
+        format_two_units(text, size, s / 60, "min", s % 60, "s");
     } else if (s < 86400) {
-        two_units(text, size, s / 3600, "h", s % 3600 / 60, "min");
+        format_two_units(text, size, s / 3600, "h", s % 3600 / 60, "min");
     } else {
-        two_units(text, size, s / 86400, "d", s % 86400 / 3600, "h");
+        format_two_units(text, size, s / 86400, "d", s % 86400 / 3600, "h");
     }
     return text;
 }

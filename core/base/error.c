@@ -1,25 +1,19 @@
 #include "error.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 
-enum baton_err baton_vfail(
-    struct baton_error *error, enum baton_err code, const char *format, va_list args)
-{
-    if (error != NULL) {
-        error->code = code;
-        vsnprintf(error->text, sizeof error->text, format, args);
-    }
-    return code;
-}
-
-#undef baton_fail /* what clang's analyzer is told instead of this */
+#undef baton_fail /* error.h defines a macro of this name for clang's analyzer */
 enum baton_err baton_fail(struct baton_error *error, enum baton_err code, const char *format, ...)
 {
     va_list args;
 
-    va_start(args, format);
-    baton_vfail(error, code, format, args);
-    va_end(args);
+    if (error != NULL) {
+        error->code = code;
+        va_start(args, format);
+        vsnprintf(error->text, sizeof error->text, format, args);
+        va_end(args);
+    }
     return code;
 }
 

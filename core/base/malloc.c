@@ -1,4 +1,4 @@
-/* libc's allocator, which never gives NULL for want of memory: it ends the process instead. */
+/* Wraps libc's allocator so that the process exits when memory runs out. */
 #include "base/memory.h"
 
 #include <errno.h>
@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-_Noreturn void memory_end(size_t wanted)
+_Noreturn void memory_exit_out_of_memory(size_t wanted)
 {
-    /* Standard error has no buffer, so this needs no memory. */
+    /* stderr is unbuffered, so fprintf needs no memory. */
     fprintf(
-        stderr, "%s: out of memory (%zu bytes were needed), exiting. Nothing recorded is lost.\n",
+        stderr, "%s: out of memory (%zu bytes were needed), exiting. No recorded state is lost.\n",
         program_invocation_short_name, wanted);
     _Exit(MEMORY_EXIT);
 }
@@ -25,8 +25,8 @@ _Noreturn void memory_end(size_t wanted)
 
 #ifndef HAS_SANITIZER
 
-/* The program's own stand before libc's, for libraries and for libc itself: "Replacing malloc" in
- * the manual of glibc, which gives its own under these names. */
+/* These definitions replace libc's, also for libraries and for libc itself; see "Replacing malloc"
+ * in the glibc manual. glibc exports its own allocator under the __libc_ names. */
 void *__libc_malloc(size_t size);
 void *__libc_calloc(size_t count, size_t size);
 void *__libc_realloc(void *block, size_t size);
@@ -36,7 +36,7 @@ void *malloc(size_t size)
     void *block = __libc_malloc(size);
 
     if (block == NULL) {
-        memory_end(size);
+        memory_exit_out_of_memory(size);
     }
     return block;
 }
@@ -46,19 +46,19 @@ void *calloc(size_t count, size_t size)
     void *block = __libc_calloc(count, size);
 
     if (block == NULL) {
-        memory_end(size > 0 && count > SIZE_MAX / size ? SIZE_MAX : count * size);
+        memory_exit_out_of_memory(size > 0 && count > SIZE_MAX / size ? SIZE_MAX : count * size);
     }
     return block;
 }
 
 void *realloc(void *block, size_t size)
 {
-    void *made = __libc_realloc(block, size);
+    void *resized = __libc_realloc(block, size);
 
-    if (made == NULL && size > 0) {
-        memory_end(size);
+    if (resized == NULL && size > 0) {
+        memory_exit_out_of_memory(size);
     }
-    return made; /* NULL: it was freed */
+    return resized; /* NULL if `size` was 0, which frees the block */
 }
 
 #endif

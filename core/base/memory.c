@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Blocks have one of a few sizes: multiples of 16 up to 512 bytes, then four steps to each
- * doubling. A freed block waits in the list of its size for the next of that size. */
+/* Block sizes are rounded up to size classes: multiples of 16 up to 512 bytes, then four classes
+ * per doubling. Each class has a free list. */
 
 #define STEP    16
 #define SMALL   512
@@ -22,16 +22,16 @@ struct free_block {
     struct free_block *next;
 };
 
-/* At the start of the region, so that a copy of the region has it too. */
+/* Allocator state. It is stored at the start of the region, so that a snapshot includes it. */
 struct arena {
     size_t size, used;
-    struct free_block *waiting[CLASSES];
+    struct free_block *free_list[CLASSES];
 };
 
-static struct arena *arena; /* the region, once there was one */
+static struct arena *arena; /* the most recently selected region; NULL: none yet */
 static bool in_use;
 
-static size_t class_of(size_t size, size_t *rounded)
+static size_t find_size_class(size_t size, size_t *rounded)
 {
     size_t base = SMALL, class = SMALL / STEP;
     size_t step;
@@ -50,29 +50,29 @@ static size_t class_of(size_t size, size_t *rounded)
     return class + step - 1;
 }
 
-static bool is_inside(const void *block)
+static bool is_in_region(const void *block)
 {
     return arena != NULL && (const char *)block >= (const char *)arena &&
            (const char *)block < (const char *)arena + arena->size;
 }
 
-static void *take_from_region(size_t size)
+static void *allocate_from_region(size_t size)
 {
     size_t rounded, class;
     struct head *head;
 
     if (size > arena->size) {
-        memory_end(size);
+        memory_exit_out_of_memory(size);
     }
-    class = class_of(size, &rounded);
-    if (arena->waiting[class] != NULL) {
-        void *block = arena->waiting[class];
+    class = find_size_class(size, &rounded);
+    if (arena->free_list[class] != NULL) {
+        void *block = arena->free_list[class];
 
-        arena->waiting[class] = arena->waiting[class]->next;
+        arena->free_list[class] = arena->free_list[class]->next;
         return block;
     }
     if (arena->size - arena->used < rounded + sizeof *head) {
-        memory_end(size);
+        memory_exit_out_of_memory(size);
     }
     head = (struct head *)((char *)arena + arena->used);
     head->class = (uint32_t)class;
@@ -80,7 +80,7 @@ static void *take_from_region(size_t size)
     return head + 1;
 }
 
-static size_t room_of(const void *block)
+static size_t get_block_capacity(const void *block)
 {
     size_t class = ((const struct head *)block - 1)->class;
     size_t over = class - SMALL / STEP;
@@ -91,7 +91,7 @@ static size_t room_of(const void *block)
     return ((size_t)SMALL << (over / 4)) / 4 * (4 + over % 4 + 1);
 }
 
-void *memory_zeroed(size_t count, size_t size)
+void *memory_calloc(size_t count, size_t size)
 {
     void *block;
 
@@ -99,28 +99,28 @@ void *memory_zeroed(size_t count, size_t size)
         return calloc(count, size);
     }
     if (size != 0 && count > SIZE_MAX / size) {
-        memory_end(SIZE_MAX);
+        memory_exit_out_of_memory(SIZE_MAX);
     }
-    block = take_from_region(count * size);
+    block = allocate_from_region(count * size);
     return memset(block, 0, count * size);
 }
 
 void *memory_resize(void *block, size_t size)
 {
-    void *made;
+    void *resized;
 
-    if (block == NULL ? !in_use : !is_inside(block)) {
+    if (block == NULL ? !in_use : !is_in_region(block)) {
         return realloc(block, size);
     }
-    if (block != NULL && size <= room_of(block)) {
+    if (block != NULL && size <= get_block_capacity(block)) {
         return block;
     }
-    made = take_from_region(size);
+    resized = allocate_from_region(size);
     if (block != NULL) {
-        memcpy(made, block, room_of(block));
+        memcpy(resized, block, get_block_capacity(block));
         memory_free(block);
     }
-    return made;
+    return resized;
 }
 
 void memory_free(void *block)
@@ -128,16 +128,16 @@ void memory_free(void *block)
     struct free_block *freed = block;
     size_t class;
 
-    if (!is_inside(block)) {
+    if (!is_in_region(block)) {
         free(block);
         return;
     }
     class = ((struct head *)block - 1)->class;
-    freed->next = arena->waiting[class];
-    arena->waiting[class] = freed;
+    freed->next = arena->free_list[class];
+    arena->free_list[class] = freed;
 }
 
-void memory_use(void *region, size_t size)
+void memory_select_arena(void *region, size_t size)
 {
     in_use = region != NULL;
     if (region == NULL) {
@@ -153,17 +153,17 @@ void memory_use(void *region, size_t size)
     }
 }
 
-size_t memory_used(const void *region)
+size_t memory_region_used_bytes(const void *region)
 {
     return ((const struct arena *)region)->used;
 }
 
-void memory_set_text(char **text, const char *value)
+void memory_replace_string(char **text, const char *value)
 {
     if (value != NULL) {
         size_t size = strlen(value) + 1;
 
         memory_free(*text);
-        *text = memcpy(memory_zeroed(1, size), value, size);
+        *text = memcpy(memory_calloc(1, size), value, size);
     }
 }

@@ -1,49 +1,46 @@
-/* Memory. There is some, or the process ends.
+/* Memory allocation that never fails: the process exits if memory runs out.
  *
- * Nobody here or in a library goes on without memory that he wanted: malloc, calloc and realloc of
- * a program that has this file never give NULL for it, nor does what stands on them (strdup,
- * asprintf, event_new, json_object …). They say so on standard error and end the process, as `kill
- * -9` does at any moment. So whatever comes from outside has a bound before memory is asked for it.
- * Programs that are built with a sanitizer have its allocator, which does the same.
+ * In a program that links malloc.c, malloc, calloc, realloc and the functions built on them
+ * (strdup, asprintf, event_new, json_object …) never return NULL for lack of memory. They print a
+ * message to stderr and exit, which is as safe as `kill -9`. So the size of external input must be
+ * limited before memory is allocated for it. A sanitizer's allocator also ends the process.
  *
- * The pure parts (group, policy, controller, simulated world) ask by the functions below. Theirs
- * comes from libc, too, but where somebody lays all of it into one region (`memory_use`): then what
- * these parts know is what the region holds, and copying the region's used bytes away and back
- * takes everything back to that moment. The explorer does so to try what might come next again and
- * again. One region a process, and no threads while it is in use.
+ * The code without I/O (group, policy, controller, simulated world) allocates with the functions
+ * below. They use libc unless memory_select_arena has selected a region. The region then contains
+ * the whole state of that code, so copying its used bytes saves a snapshot, and copying them back
+ * restores the snapshot. The explorer backtracks in this way. A process can have one region, and
+ * must be single-threaded while the region is in use.
  *
- * A region is never enlarged: when it is full, the process ends as well.
- */
+ * A region never grows: when it is full, the process exits. */
 #ifndef BATON_BASE_MEMORY_H
 #define BATON_BASE_MEMORY_H
 
 #include <stddef.h>
 
-/* The exit code of a process that got no memory: EX_OSERR of sysexits.h. */
+/* Exit code of a process that ran out of memory: EX_OSERR of sysexits.h. */
 #define MEMORY_EXIT 71
 
-/* There is no memory for so many bytes: say so and end the process. */
-_Noreturn void memory_end(size_t wanted);
+/* Prints that `wanted` bytes could not be allocated, and exits the process. */
+_Noreturn void memory_exit_out_of_memory(size_t wanted);
 
-/* `count` times `size` bytes, all zero. Freed with memory_free. */
-void *memory_zeroed(size_t count, size_t size);
+/* Allocates `count` times `size` zeroed bytes, which the caller frees with memory_free. */
+void *memory_calloc(size_t count, size_t size);
 
-/* As realloc: `block` may be NULL. */
+/* Resizes `block` like realloc; `block` may be NULL. */
 void *memory_resize(void *block, size_t size);
 
-/* Replaces `*text`, which is NULL or from these functions, by a copy of `value`. A `value` of NULL
- * changes nothing. */
-void memory_set_text(char **text, const char *value);
+/* Frees `*text` with memory_free and sets it to a copy of `value`, unless `value` is NULL. */
+void memory_replace_string(char **text, const char *value);
 
-/* NULL is fine. A block goes back to where it came from, whatever is in use now. */
+/* Frees `block` (may be NULL), whether it was allocated from libc or from the region. */
 void memory_free(void *block);
 
-/* From now on take memory from `region`, `size` bytes at an address that is a multiple of
- * 16; it is the caller's and must outlive what is made in it. NULL: from libc again. The
- * same region with `size` 0 goes on where it was. */
-void memory_use(void *region, size_t size);
+/* Makes later allocations come from `region`, or from libc again if `region` is NULL. The region
+ * has `size` bytes, is aligned to 16, and must outlive its blocks. A `size` of 0 resumes a region
+ * that was initialised earlier. */
+void memory_select_arena(void *region, size_t size);
 
-/* How many bytes of the region, from its start, hold all that is known. */
-size_t memory_used(const void *region);
+/* Returns the number of bytes in use at the start of `region`, which is the size of a snapshot. */
+size_t memory_region_used_bytes(const void *region);
 
 #endif

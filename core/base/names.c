@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* NULL if it has none yet. */
-static const char *name_at(struct names names, int i)
+/* Returns the name of array element `i`, or NULL if that name is not set yet. */
+static const char *get_element_name(struct names names, int i)
 {
     const void *member = (const char *)names.first + (size_t)i * names.size + names.offset;
 
@@ -14,32 +14,32 @@ static const char *name_at(struct names names, int i)
 int names_find(struct names names, const char *name)
 {
     for (int i = 0; name != NULL && i < names.count; i++) {
-        if (name_at(names, i) != NULL && strcmp(name_at(names, i), name) == 0) {
+        if (get_element_name(names, i) != NULL && strcmp(get_element_name(names, i), name) == 0) {
             return i;
         }
     }
     return -1;
 }
 
-void names_append(char *text, size_t size, const char *name)
+void names_append_with_comma(char *text, size_t size, const char *name)
 {
     size_t len = strlen(text);
 
     snprintf(text + len, size - len, "%s%s", len > 0 ? ", " : "", name);
 }
 
-const char *names_list(struct names names, char *text, size_t size)
+const char *names_join_with_commas(struct names names, char *text, size_t size)
 {
     text[0] = '\0';
     for (int i = 0; i < names.count; i++) {
-        names_append(text, size, name_at(names, i));
+        names_append_with_comma(text, size, get_element_name(names, i));
     }
     return text;
 }
 
-int near_distance(const char *one, const char *other)
+int names_edit_distance(const char *one, const char *other)
 {
-    int row[NEAR_WORD_MAX + 1], len = (int)strnlen(other, NEAR_WORD_MAX), i, j;
+    int row[NAMES_COMPARED_MAX + 1], len = (int)strnlen(other, NAMES_COMPARED_MAX), i, j;
 
     for (j = 0; j <= len; j++) {
         row[j] = j;

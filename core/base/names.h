@@ -1,14 +1,14 @@
-/* Things by their names: find one, list them all, and guess which one a mistyped name meant. */
+/* Finds and lists array elements by name, and computes edit distances to detect typos. */
 #ifndef BATON_BASE_NAMES_H
 #define BATON_BASE_NAMES_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* An array of structs that have a member `name`, which is an array of char or a pointer. */
+/* A view of an array of structs whose member `name` is a char array or a pointer. */
 struct names {
     const void *first;
-    size_t size, offset; /* of a struct; of the name in it */
+    size_t size, offset; /* size of one struct, and offset of its `name` */
     bool is_pointer;
     int count;
 };
@@ -24,22 +24,22 @@ struct names {
                         default: false),                                                           \
                     (count)})
 
-/* The nodes of anything that has `node` and `n_nodes`: a site, a group, a configured group. */
+/* The `struct names` for the nodes of any struct that has the members `node` and `n_nodes`. */
 #define NODES_OF(owner) NAMES_OF((owner)->node, (owner)->n_nodes)
 
-/* The index of the one that has that name. -1 (GROUP_NOBODY) if none has, or `name` is NULL. */
+/* Returns the index of the element called `name`; -1 (GROUP_NOBODY) if none or `name` is NULL. */
 int names_find(struct names names, const char *name);
 
-/* "server01, server02", cut if it is too long. Returns `text`. */
-const char *names_list(struct names names, char *text, size_t size);
+/* Joins all names into `text`, as in "server01, server02", truncating if needed. Returns `text`. */
+const char *names_join_with_commas(struct names names, char *text, size_t size);
 
-/* One more for such a list in `text`. */
-void names_append(char *text, size_t size, const char *name);
+/* Appends `name` to the comma-separated list in `text`. */
+void names_append_with_comma(char *text, size_t size, const char *name);
 
-#define NEAR_WORD_MAX 64 /* of longer ones the beginning counts */
-#define NEAR_TYPO     2  /* more letters off is another word */
+#define NAMES_COMPARED_MAX  64 /* longer names are compared by their prefix */
+#define NAMES_TYPO_DISTANCE 2  /* largest edit distance that counts as a typo */
 
-/* How many letters have to be changed, put in or left out to make one word of the other. */
-int near_distance(const char *one, const char *other);
+/* Returns the Levenshtein distance between two strings. */
+int names_edit_distance(const char *one, const char *other);
 
 #endif

@@ -1,12 +1,12 @@
 /* The stop list: how the guardian stops the resources of one group. See lua/os/stop_list.lua.
  *
- * It is a text that begins with header lines, in the order of a stop:
+ * A stop list is a text that begins with header lines, in the order in which resources stop:
  *
- *   #resource THING            a resource, by the simulator's name for it
- *   #disk THING                the same for a disk
+ *   #resource NAME             a resource, with its name in the simulator
+ *   #disk NAME                 a disk resource, with its name in the simulator
  *   #address CIDR INTERFACE    the guardian removes this address itself
  *   #share PATH                the resources write to this share
- *   #ports COUNT               a listener on one of so many ports makes the stop fail
+ *   #ports COUNT               number of ports on which a remaining listener fails the stop
  *
  * The rest is a script for /bin/sh, or empty if the group has only addresses. Its argument is
  * "stop", "kill" or "sync", and it exits with 0 if the result is proven.
@@ -17,20 +17,20 @@
 
 #include <stdbool.h>
 
-#define STOP_LIST_MAX      (96 * 1024) /* bytes with the final 0; exec() takes 128 KiB a string */
-#define STOP_LIST_RETRY_MS 3000        /* between two attempts of the guardian */
+#define STOP_LIST_MAX      (96 * 1024) /* bytes with the NUL; exec() allows 128 KiB per argument */
+#define STOP_LIST_RETRY_MS 3000 /* interval between the guardian's attempts to stop a group */
 
 struct stop_list_line {
-    char key[16], value[96]; /* truncated if they are longer */
+    char key[16], value[96]; /* longer keys and values are truncated */
 };
 
-/* Reads the header line at `*at` and advances `*at`. False: `*at` is the script. */
-bool stop_list_read_line(const char **at, struct stop_list_line *line);
+/* Parses the stop script's header line at `*at` and advances `*at`; false after the last one. */
+bool stop_list_read_header_line(const char **at, struct stop_list_line *line);
 
-/* True if the header has a line with that key. */
-bool stop_list_has(const char *list, const char *key);
+/* Returns true if the guardian's stop commands `list` have a header line with `key`. */
+bool stop_list_has_header_key(const char *list, const char *key);
 
-/* Returns the script, which is a part of `list`. */
-const char *stop_list_script(const char *list);
+/* Returns a pointer to the shell script that follows the header of `list`. */
+const char *stop_list_get_shell_script(const char *list);
 
 #endif

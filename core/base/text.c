@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-char *text_format(const char *format, ...)
+char *text_format_alloc(const char *format, ...)
 {
     va_list args;
     char *text;
@@ -32,8 +32,8 @@ void text_append(struct text_buffer *buffer, const char *format, ...)
     buffer->len += len > 0 ? (size_t)len : 0;
 }
 
-/* How long the letter is that begins so; 0: none does (RFC 3629, section 4). */
-static size_t letter_size(unsigned char lead)
+/* Returns the length of the UTF-8 sequence that starts with `lead`; 0 if invalid (RFC 3629). */
+static size_t get_utf8_length(unsigned char lead)
 {
     return lead < 0x80   ? 1
            : lead < 0xC2 ? 0
@@ -43,9 +43,9 @@ static size_t letter_size(unsigned char lead)
                          : 0;
 }
 
-/* May this byte be the second one? Some would say in more bytes what has fewer, or are half a
- * letter of UTF-16. */
-static bool may_follow(unsigned char lead, unsigned char second)
+/* Returns true if `second` is a valid second byte of a UTF-8 sequence after `lead`. Rejects
+ * overlong encodings, UTF-16 surrogates and code points above U+10FFFF. */
+static bool is_valid_utf8_second_byte(unsigned char lead, unsigned char second)
 {
     unsigned char least = lead == 0xE0 ? 0xA0 : lead == 0xF0 ? 0x90 : 0x80;
     unsigned char most = lead == 0xED ? 0x9F : lead == 0xF4 ? 0x8F : 0xBF;
@@ -59,17 +59,17 @@ void text_copy(char *to, size_t size, const char *text)
 
     memmove(to, text, len);
     to[len] = '\0';
-    text_mend(to);
+    text_repair_utf8(to);
 }
 
-void text_mend(char *text)
+void text_repair_utf8(char *text)
 {
     unsigned char *c = (unsigned char *)text;
 
     while (*c != '\0') {
-        size_t size = letter_size(*c), i = 1;
+        size_t size = get_utf8_length(*c), i = 1;
 
-        while (i < size && (i == 1 ? may_follow(*c, c[i]) : (c[i] & 0xC0) == 0x80)) {
+        while (i < size && (i == 1 ? is_valid_utf8_second_byte(*c, c[i]) : (c[i] & 0xC0) == 0x80)) {
             i++;
         }
         if (i < size && c[i] == '\0') {
@@ -82,36 +82,35 @@ void text_mend(char *text)
     }
 }
 
-static bool is_between(unsigned char byte, unsigned char first, unsigned char last)
+static bool is_byte_in_range(unsigned char byte, unsigned char first, unsigned char last)
 {
     return byte >= first && byte <= last;
 }
 
-/* How many bytes a control character has that begins here; 0: none does. Those of two and three
- * bytes are Latin-1's, and all that turn the direction of writing around, so that a line reads
- * otherwise than it is (Unicode's Bidi_Control). */
-static size_t control_size(const unsigned char *c)
+/* Returns the length in bytes of the control character at `c`, or 0 if there is none. Includes the
+ * C1 controls and Unicode's Bidi_Control characters, which can disguise a line by reordering it. */
+static size_t get_control_char_length(const unsigned char *c)
 {
     if (*c < ' ' || *c == 0x7F) {
         return 1;
     }
-    if ((c[0] == 0xC2 && is_between(c[1], 0x80, 0x9F)) || (c[0] == 0xD8 && c[1] == 0x9C)) {
+    if ((c[0] == 0xC2 && is_byte_in_range(c[1], 0x80, 0x9F)) || (c[0] == 0xD8 && c[1] == 0x9C)) {
         return 2;
     }
-    return c[0] == 0xE2 && ((c[1] == 0x80 &&
-                             (is_between(c[2], 0x8E, 0x8F) || is_between(c[2], 0xAA, 0xAE))) ||
-                            (c[1] == 0x81 && is_between(c[2], 0xA6, 0xA9)))
+    return c[0] == 0xE2 && ((c[1] == 0x80 && (is_byte_in_range(c[2], 0x8E, 0x8F) ||
+                                              is_byte_in_range(c[2], 0xAA, 0xAE))) ||
+                            (c[1] == 0x81 && is_byte_in_range(c[2], 0xA6, 0xA9)))
                ? 3
                : 0;
 }
 
-void text_plain(char *text, const char *keep)
+void text_replace_controls(char *text, const char *keep)
 {
     const unsigned char *from = (const unsigned char *)text;
     char *to = text;
 
     while (*from != '\0') {
-        size_t size = control_size(from);
+        size_t size = get_control_char_length(from);
 
         *to++ = (char)(size > 1 || (size == 1 && strchr(keep, *from) == NULL) ? ' ' : *from);
         from += size > 1 ? size : 1;

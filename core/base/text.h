@@ -1,42 +1,42 @@
-/* Text that others have made: what a server, a program, a policy or a monitoring system says need
- * be neither UTF-8 nor harmless, and what is too long is cut, maybe within a letter. JSON takes no
- * such bytes, grep takes a log with one for no text, and on a terminal a control character is a
- * command. */
+/* Formats, hashes and sanitises strings. Text from a server, a program, a policy or a monitoring
+ * system may contain invalid UTF-8 or control characters, and truncation may split a character.
+ * JSON rejects invalid UTF-8, grep treats such a log as binary, and a terminal executes control
+ * characters. */
 #ifndef BATON_BASE_TEXT_H
 #define BATON_BASE_TEXT_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* FNV-1a of `text`, going on from `hash`; begin with TEXT_HASH. NULL counts as empty. The result is
- * the same in every version, so it may be stored. */
+/* Continues the FNV-1a `hash` over `text`; the initial value is TEXT_HASH. NULL counts as empty.
+ * The result is the same in every version, so it may be stored. */
 #define TEXT_HASH UINT64_C(0xcbf29ce484222325)
 uint64_t text_hash(uint64_t hash, const char *text);
 
-/* As sprintf, into a text as long as it takes; freed with free(). */
-char *text_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Formats like sprintf into a new string, which the caller frees with free(). */
+char *text_format_alloc(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* A text that is built piece by piece in a buffer of the caller's, and cut when that is full. */
+/* A string builder on a caller's fixed buffer. Text that does not fit is truncated. */
 struct text_buffer {
     char *text;
     size_t size;
-    size_t len; /* as of snprintf: it counts on when the buffer is full */
+    size_t len; /* untruncated length, as snprintf returns it; may exceed `size` */
 };
 
 void text_append(struct text_buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* In place: each byte that belongs to no letter of UTF-8 becomes a question mark, and a letter that
- * is cut off at the end is left out. */
-void text_mend(char *text);
+/* Makes `text` valid UTF-8 in place: replaces each invalid byte with '?', and removes an incomplete
+ * character at the end. */
+void text_repair_utf8(char *text);
 
-/* In place: blanks for control characters, but for those in `keep`, which are of ASCII. */
-void text_plain(char *text, const char *keep);
+/* Replaces control characters with spaces in place, except the ASCII characters in `keep`. */
+void text_replace_controls(char *text, const char *keep);
 
-/* Copy as much of `text` as fits, in whole characters. The two may overlap. */
+/* Copies as many whole UTF-8 characters of `text` as fit into `to`. The buffers may overlap. */
 void text_copy(char *to, size_t size, const char *text);
 
-/* A hash with one more number in it. */
+/* Mixes `value` into `hash` and returns the new hash. */
 static inline uint64_t hash_mix(uint64_t hash, uint64_t value)
 {
     hash = (hash ^ value) * 0x9e3779b97f4a7c15u;

@@ -5,14 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-json_t *text_json(const char *text)
+json_t *text_to_json_string(const char *text)
 {
     json_t *string = json_string(text);
     char *copy;
 
-    if (string == NULL) { /* it is no UTF-8 */
+    if (string == NULL) { /* `text` is not valid UTF-8 */
         copy = strdup(text);
-        text_mend(copy);
+        text_repair_utf8(copy);
         string = json_string(copy);
         free(copy);
     }

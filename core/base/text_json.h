@@ -1,10 +1,10 @@
-/* Text of any bytes as JSON, which takes UTF-8 only. */
+/* Converts arbitrary bytes to a JSON string, which must be valid UTF-8. */
 #ifndef BATON_BASE_TEXT_JSON_H
 #define BATON_BASE_TEXT_JSON_H
 
 #include <jansson.h>
 
-/* As text_mend leaves it. Never NULL. */
-json_t *text_json(const char *text);
+/* Returns `text` as a JSON string, with invalid UTF-8 repaired. Never returns NULL. */
+json_t *text_to_json_string(const char *text);
 
 #endif

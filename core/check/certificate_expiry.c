@@ -15,12 +15,12 @@
 #include <uthash.h>
 
 #define DAY_MS   INT64_C(86400000)
-#define WARN_MS  (30 * DAY_MS) /* The check's title and the manual name this time, too. */
-#define FRESH_MS 10000         /* A thousand groups must not read the same file each. */
+#define WARN_MS  (30 * DAY_MS) /* warning period; the check's title and the manual state it too */
+#define CACHE_MS 10000         /* how long a certificate's expiry time is cached */
 
 enum source {
     FILE_READ_EACH_TIME = 0,
-    FILE_READ_AT_RELOAD, /* A listener keeps the old certificate until then. */
+    FILE_READ_AT_RELOAD, /* a listener keeps using the old certificate until a reload */
     FILE_OF_SSH,
     SERVER_OF_ETCD,
     SERVER_OF_WINRM,
@@ -31,8 +31,7 @@ struct use {
     const char *what, *advice;
 };
 
-#define RENEW_PEERS                                                                                \
-    "renew it with baton certificates; see RENEWING THE CERTIFICATES in baton-peers(7)"
+#define RENEW_PEERS "renew it with baton certificates; see baton-peers(7)"
 
 static const struct use
     etcd_client = {FILE_READ_EACH_TIME, "the client certificate for etcd", RENEW_PEERS},
@@ -41,27 +40,28 @@ static const struct use
     peer = {FILE_READ_AT_RELOAD, "the certificate of this peer", RENEW_PEERS},
     peer_ca = {FILE_READ_AT_RELOAD, "the CA certificate of the peers", RENEW_PEERS},
     api =
-        {FILE_READ_AT_RELOAD, "the certificate of the API", "replace the file, then baton reload"},
+        {FILE_READ_AT_RELOAD, "the certificate of the API",
+         "replace the file, then run baton reload"},
     api_own =
         {FILE_READ_AT_RELOAD, "the certificate of the API",
-         "remove the file, then baton reload makes a new one; give that to the clients"},
+         "remove the file and run baton reload to create a new one; give that to the clients"},
     api_ca =
         {FILE_READ_AT_RELOAD, "the CA certificate of the API's clients",
-         "replace the file, then baton reload"},
+         "replace the file, then run baton reload"},
     ssh =
         {FILE_OF_SSH, "the ssh certificate",
          "sign the key again (ssh-keygen -s) and replace the file"},
     winrm_ca = {FILE_READ_EACH_TIME, "the CA certificate for WinRM", "replace the file"},
     winrm_server = {
         SERVER_OF_WINRM, "the certificate of WinRM",
-        "give the HTTPS listener on that server a new certificate; see CERTIFICATES in batond(8)"};
+        "give the HTTPS listener on that server a new certificate; see batond(8)"};
 
-struct seen { /* a file or a server */
+struct cached { /* cached certificate expiry time of one file or server */
     struct expiry *expiry;
     char *name;
-    int64_t ends_ms;   /* 0: not known */
-    int64_t loaded_ms; /* the end that it had at the first look */
-    int64_t looked_ms;
+    int64_t ends_ms;   /* the certificate's current expiry time; 0: unknown */
+    int64_t loaded_ms; /* the certificate's expiry time when its file was first read */
+    int64_t checked_ms;
     struct handshake *handshake;
     UT_hash_handle hh;
 };
@@ -69,122 +69,124 @@ struct seen { /* a file or a server */
 struct expiry {
     const struct config *config;
     struct world *live;
-    char *api_file; /* the one that batond makes if <api> names none */
-    char *home;     /* of batond's user; NULL: not looked up yet */
-    struct seen *seen;
+    char *api_file; /* certificate that batond generates if <api> names none */
+    char *home;     /* home directory of batond's user; NULL: not looked up yet */
+    struct cached *cached;
     int handshakes;
 };
 
-struct survey { /* of one group */
+struct survey { /* summary of the certificates of one group */
     struct expiry *expiry;
     int64_t now_ms;
     int count;
-    int64_t ends_ms; /* the first end; 0: none is known */
+    int64_t ends_ms; /* earliest certificate expiry time; 0: none is known */
     const struct use *use;
-    const struct seen *first, *unread;
+    const struct cached *first, *unread;
 };
 
-/* ---- One file or server ----------------------------------------------------------------- */
+/* ---- Reading one certificate ------------------------------------------------------------ */
 
-/* A server that is down keeps the end that it showed last. */
-static void on_handshake(void *arg, int64_t ends_ms)
+/* Stores the expiry time of a server's certificate. A failed TLS handshake keeps the old time. */
+static void on_server_cert_expiry_fetched(void *arg, int64_t ends_ms)
 {
-    struct seen *seen = arg;
+    struct cached *cached = arg;
 
-    seen->handshake = NULL;
-    seen->expiry->handshakes--;
-    seen->ends_ms = ends_ms != 0 ? ends_ms : seen->ends_ms;
+    cached->handshake = NULL;
+    cached->expiry->handshakes--;
+    cached->ends_ms = ends_ms != 0 ? ends_ms : cached->ends_ms;
 }
 
-static void look_again(struct seen *seen, enum source source)
+static void refresh_cached_expiry_time(struct cached *cached, enum source source)
 {
-    struct expiry *expiry = seen->expiry;
+    struct expiry *expiry = cached->expiry;
 
     if (source == FILE_OF_SSH) {
-        seen->ends_ms = certificate_ssh_ends_ms(seen->name);
+        cached->ends_ms = certificate_read_ssh_expiry(cached->name);
     } else if (source != SERVER_OF_ETCD && source != SERVER_OF_WINRM) {
-        seen->ends_ms = certificate_file_ends_ms(seen->name);
-        seen->loaded_ms = seen->loaded_ms != 0 ? seen->loaded_ms : seen->ends_ms;
-    } else if (seen->handshake == NULL) {
-        seen->handshake = handshake_start(
-            expiry->live, seen->name, source == SERVER_OF_ETCD ? config_etcd(expiry->config) : NULL,
-            on_handshake, seen);
-        expiry->handshakes += seen->handshake != NULL;
+        cached->ends_ms = certificate_read_pem_expiry(cached->name);
+        cached->loaded_ms = cached->loaded_ms != 0 ? cached->loaded_ms : cached->ends_ms;
+    } else if (cached->handshake == NULL) {
+        cached->handshake = handshake_fetch_certificate_expiry(
+            expiry->live, cached->name,
+            source == SERVER_OF_ETCD ? config_etcd(expiry->config) : NULL,
+            on_server_cert_expiry_fetched, cached);
+        expiry->handshakes += cached->handshake != NULL;
     }
 }
 
-/* `name` may be NULL. */
-static void survey_add(struct survey *survey, const struct use *use, const char *name)
+/* Adds the certificate of the file or URL `name` (may be NULL) to the group's expiry summary. */
+static void track_earliest_expiry(struct survey *survey, const struct use *use, const char *name)
 {
-    struct seen *seen;
+    struct cached *cached;
     int64_t ends_ms;
 
     if (name == NULL) {
         return;
     }
-    HASH_FIND_STR(survey->expiry->seen, name, seen);
-    if (seen == NULL) {
-        seen = calloc(1, sizeof *seen);
-        seen->expiry = survey->expiry;
-        seen->name = strdup(name);
-        HASH_ADD_STR(survey->expiry->seen, name, seen);
+    HASH_FIND_STR(survey->expiry->cached, name, cached);
+    if (cached == NULL) {
+        cached = calloc(1, sizeof *cached);
+        cached->expiry = survey->expiry;
+        cached->name = strdup(name);
+        HASH_ADD_STR(survey->expiry->cached, name, cached);
     }
-    if (llabs(survey->now_ms - seen->looked_ms) >= FRESH_MS) {
-        seen->looked_ms = survey->now_ms;
-        look_again(seen, use->source);
+    if (llabs(survey->now_ms - cached->checked_ms) >= CACHE_MS) {
+        cached->checked_ms = survey->now_ms;
+        refresh_cached_expiry_time(cached, use->source);
     }
     survey->count++;
-    ends_ms = seen->ends_ms;
-    if (use->source == FILE_READ_AT_RELOAD && (ends_ms == 0 || seen->loaded_ms < ends_ms)) {
-        ends_ms = seen->loaded_ms;
+    ends_ms = cached->ends_ms;
+    if (use->source == FILE_READ_AT_RELOAD && (ends_ms == 0 || cached->loaded_ms < ends_ms)) {
+        ends_ms = cached->loaded_ms;
     }
     if (ends_ms == 0 && (use->source == SERVER_OF_ETCD || use->source == SERVER_OF_WINRM)) {
-        survey->unread = seen;
+        survey->unread = cached;
     } else if (ends_ms != 0 && (survey->first == NULL || ends_ms < survey->ends_ms)) {
         survey->ends_ms = ends_ms;
         survey->use = use;
-        survey->first = seen;
+        survey->first = cached;
     }
 }
 
-static void survey_add_if_there(struct survey *survey, const struct use *use, const char *file)
+static void track_expiry_if_file_readable(
+    struct survey *survey, const struct use *use, const char *file)
 {
     if (access(file, R_OK) == 0) {
-        survey_add(survey, use, file);
+        track_earliest_expiry(survey, use, file);
     }
 }
 
-/* ---- What a group depends on ------------------------------------------------------------ */
+/* ---- The certificates that a group depends on ------------------------------------------- */
 
-static void survey_daemon(struct survey *survey)
+static void track_daemon_certificate_expiry(struct survey *survey)
 {
     const struct config *config = survey->expiry->config;
     const struct config_etcd *etcd = config_etcd(config);
 
     if (config->peers != NULL) {
-        survey_add(survey, &peer, config->peers->failsafe_certificate);
-        survey_add(survey, &peer_ca, config->peers->failsafe_ca);
+        track_earliest_expiry(survey, &peer, config->peers->failsafe_certificate);
+        track_earliest_expiry(survey, &peer_ca, config->peers->failsafe_ca);
     }
     if (etcd != NULL) {
-        survey_add(survey, &etcd_client, etcd->certificate_file);
-        survey_add(survey, &etcd_ca, etcd->ca_file);
+        track_earliest_expiry(survey, &etcd_client, etcd->certificate_file);
+        track_earliest_expiry(survey, &etcd_ca, etcd->ca_file);
     }
     for (int i = 0; etcd != NULL && survey->expiry->live != NULL && i < etcd->n_endpoints; i++) {
         if (strncasecmp(etcd->endpoint[i], "https:", strlen("https:")) == 0) {
-            survey_add(survey, &etcd_server, etcd->endpoint[i]);
+            track_earliest_expiry(survey, &etcd_server, etcd->endpoint[i]);
         }
     }
     if (config->api.enabled) {
-        survey_add(survey, &api, config->api.certificate);
-        survey_add(survey, &api_ca, config->api.client_ca);
+        track_earliest_expiry(survey, &api, config->api.certificate);
+        track_earliest_expiry(survey, &api_ca, config->api.client_ca);
     }
     if (config->api.enabled && config->api.certificate == NULL) {
-        survey_add_if_there(survey, &api_own, survey->expiry->api_file);
+        track_expiry_if_file_readable(survey, &api_own, survey->expiry->api_file);
     }
 }
 
-/* Root runs ssh as the configured user. */
-static const char *ssh_home(struct expiry *expiry)
+/* Returns the home directory of the user who runs ssh; for root, that of the configured user. */
+static const char *find_ssh_user_home_directory(struct expiry *expiry)
 {
     struct passwd entry, *found = NULL;
     char buffer[4096];
@@ -200,98 +202,104 @@ static const char *ssh_home(struct expiry *expiry)
     return expiry->home;
 }
 
-/* ssh takes KEY-cert.pub beside the key that is named, or beside each of its default keys. */
-static void survey_ssh(struct survey *survey, const struct config_node *node)
+/* Adds the ssh certificates: KEY-cert.pub for the configured key, or for each default key. */
+static void track_ssh_certificate_expiry(struct survey *survey, const struct config_node *node)
 {
     static const char *const keys[] = {"rsa", "ecdsa", "ecdsa_sk", "ed25519", "ed25519_sk"};
     size_t count = node->ssh.identity != NULL ? 1 : sizeof keys / sizeof keys[0];
 
     for (size_t i = 0; i < count; i++) {
         char *file = node->ssh.identity != NULL
-                         ? text_format("%s-cert.pub", node->ssh.identity)
-                         : text_format("%s/.ssh/id_%s-cert.pub", ssh_home(survey->expiry), keys[i]);
+                         ? text_format_alloc("%s-cert.pub", node->ssh.identity)
+                         : text_format_alloc(
+                               "%s/.ssh/id_%s-cert.pub",
+                               find_ssh_user_home_directory(survey->expiry), keys[i]);
 
-        survey_add_if_there(survey, &ssh, file);
+        track_expiry_if_file_readable(survey, &ssh, file);
         free(file);
     }
 }
 
-static void survey_winrm(struct survey *survey, const struct config_node *node)
+static void track_winrm_certificate_expiry(struct survey *survey, const struct config_node *node)
 {
     struct world *live = survey->expiry->live;
-    char *url = live != NULL ? handshake_winrm_url(live, node) : NULL;
+    char *url = live != NULL ? handshake_format_winrm_https_url(live, node) : NULL;
 
-    survey_add(survey, &winrm_ca, node->winrm.ca_file);
-    survey_add(survey, &winrm_server, url);
+    track_earliest_expiry(survey, &winrm_ca, node->winrm.ca_file);
+    track_earliest_expiry(survey, &winrm_server, url);
     free(url);
 }
 
-/* ---- In words --------------------------------------------------------------------------- */
+/* ---- Formatting the result -------------------------------------------------------------- */
 
-static void say_soon(const struct survey *survey, struct readiness_word *word)
+static void report_expiring_certificate(
+    const struct survey *survey, struct readiness_fact_result *result)
 {
     int64_t left_ms = survey->ends_ms - survey->now_ms, days = left_ms / DAY_MS;
     bool renewed = survey->first->ends_ms - survey->now_ms > WARN_MS;
     char date[DATE_SIZE], when[32];
 
     if (days >= 2) {
-        snprintf(when, sizeof when, "ends in %lld days,", (long long)days);
+        snprintf(when, sizeof when, "expires in %lld days,", (long long)days);
     } else {
-        snprintf(when, sizeof when, "%s", left_ms > 0 ? "ends within 2 days," : "has ended");
+        snprintf(when, sizeof when, "%s", left_ms > 0 ? "expires within 2 days," : "expired");
     }
-    word->outcome = GROUP_FAIL;
+    result->outcome = GROUP_FAIL;
     snprintf(
-        word->detail, sizeof word->detail, "%s %s at %s (%.120s%s)", survey->use->what, when,
-        date_text(survey->ends_ms, false, date), survey->first->name,
-        renewed ? " is renewed, but needs a reload" : "");
+        result->detail, sizeof result->detail, "%s %s at %s (%.120s%s)", survey->use->what, when,
+        date_format(survey->ends_ms, false, date), survey->first->name,
+        renewed ? " was renewed, but batond needs a reload" : "");
     snprintf(
-        word->advice, sizeof word->advice, "%s", renewed ? "baton reload" : survey->use->advice);
+        result->advice, sizeof result->advice, "%s",
+        renewed ? "baton reload" : survey->use->advice);
 }
 
-/* A server that does not answer is no failure here: the lease and the login report that. */
-static void say_later(const struct survey *survey, struct readiness_word *word)
+/* Reports that no certificate expires soon. Other checks report unreachable servers. */
+static void report_no_certificate_expiring(
+    const struct survey *survey, struct readiness_fact_result *result)
 {
-    struct text_buffer text = {word->detail, sizeof word->detail, 0};
+    struct text_buffer text = {result->detail, sizeof result->detail, 0};
     char date[DATE_SIZE];
 
-    word->outcome = GROUP_OK;
+    result->outcome = GROUP_OK;
     if (survey->first != NULL) {
         text_append(
-            &text, "the first certificate ends on %.10s", date_text(survey->ends_ms, false, date));
+            &text, "the first certificate expires on %.10s",
+            date_format(survey->ends_ms, false, date));
     } else {
-        text_append(&text, "no certificate with an end date was found");
+        text_append(&text, "no certificate with an expiry date was found");
     }
     if (survey->unread != NULL) {
-        text_append(&text, "; %s has not shown its certificate", survey->unread->name);
+        text_append(&text, "; the certificate of %s could not be fetched", survey->unread->name);
     }
 }
 
-int certificate_expiry_ask(
-    struct expiry *expiry, const struct config_group *group, struct readiness_word *word)
+int certificate_expiry_check(
+    struct expiry *expiry, const struct config_group *group, struct readiness_fact_result *result)
 {
     struct survey survey = {.expiry = expiry, .now_ms = datetime_now()};
 
-    survey_daemon(&survey);
+    track_daemon_certificate_expiry(&survey);
     for (int i = 0; i < group->n_nodes; i++) {
         if (group->node[i].transport == CONFIG_SSH) {
-            survey_ssh(&survey, &group->node[i]);
+            track_ssh_certificate_expiry(&survey, &group->node[i]);
         } else if (group->node[i].transport == CONFIG_WINRM) {
-            survey_winrm(&survey, &group->node[i]);
+            track_winrm_certificate_expiry(&survey, &group->node[i]);
         }
     }
     for (int i = 0; i < group->n_hosts; i++) {
-        survey_winrm(&survey, &group->host[i]);
+        track_winrm_certificate_expiry(&survey, &group->host[i]);
     }
-    word->ends_ms = survey.ends_ms;
+    result->ends_ms = survey.ends_ms;
     if (survey.first != NULL && survey.ends_ms - survey.now_ms <= WARN_MS) {
-        say_soon(&survey, word);
+        report_expiring_certificate(&survey, result);
     } else {
-        say_later(&survey, word);
+        report_no_certificate_expiring(&survey, result);
     }
     return survey.count;
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Creation and destruction ----------------------------------------------------------- */
 
 struct expiry *certificate_expiry_new(
     const struct config *config, const char *state_directory, struct world *live)
@@ -300,7 +308,7 @@ struct expiry *certificate_expiry_new(
 
     expiry->config = config;
     expiry->live = live;
-    expiry->api_file = text_format("%s/" CONFIG_API_CERTIFICATE, state_directory);
+    expiry->api_file = text_format_alloc("%s/" CONFIG_API_CERTIFICATE, state_directory);
     return expiry;
 }
 
@@ -311,18 +319,18 @@ bool certificate_expiry_is_busy(const struct expiry *expiry)
 
 void certificate_expiry_free(struct expiry *expiry)
 {
-    struct seen *seen, *next;
+    struct cached *cached, *next;
 
     if (expiry == NULL) {
         return;
     }
-    seen = expiry->seen;
-    HASH_CLEAR(hh, expiry->seen);
-    for (; seen != NULL; seen = next) {
-        next = seen->hh.next;
-        handshake_cancel(seen->handshake);
-        free(seen->name);
-        free(seen);
+    cached = expiry->cached;
+    HASH_CLEAR(hh, expiry->cached);
+    for (; cached != NULL; cached = next) {
+        next = cached->hh.next;
+        handshake_cancel(cached->handshake);
+        free(cached->name);
+        free(cached);
     }
     free(expiry->api_file);
     free(expiry->home);

@@ -1,10 +1,9 @@
-/* Does a certificate that a group depends on end soon? The fact READINESS_CERTIFICATES, for the
- * daemon, `batond --check` and `baton preflight`.
+/* Checks whether a certificate that a group depends on expires soon. Provides the readiness fact
+ * READINESS_CERTIFICATES to the daemon, `batond --check` and `baton preflight`.
  *
- * It looks at the files of <etcd>, <failsafe> and <api>, at the certificates of ssh keys, and at
- * those that the servers of etcd and WinRM show. Files are read at once. A server's answer comes
- * later, and counts from the next question on. Groups share what was found.
- */
+ * Covers the files of <etcd>, <failsafe> and <api>, the certificates of ssh keys, and the server
+ * certificates of etcd and WinRM. Files are read synchronously. Server certificates are fetched in
+ * the background, and count from the next check on. All groups share one cache. */
 #ifndef BATON_CHECK_CERTIFICATE_EXPIRY_H
 #define BATON_CHECK_CERTIFICATE_EXPIRY_H
 
@@ -13,18 +12,18 @@
 
 struct expiry;
 
-/* For one configuration, which is borrowed: listeners are taken to have loaded their files now.
- * `live` is the live world; NULL: no server is asked. */
+/* Creates a certificate expiry checker that borrows `config`, and assumes that the TLS listeners
+ * have just loaded their certificates. If `live` (real I/O) is NULL, no server is contacted. */
 struct expiry *certificate_expiry_new(
     const struct config *config, const char *state_directory, struct world *live);
-/* Before the world is freed. NULL is fine. */
+/* Frees the certificate expiry checker (may be NULL). Call this before freeing its I/O layer. */
 void certificate_expiry_free(struct expiry *expiry);
 
-/* Returns how many certificates the group has, with those that could not be read. */
-int certificate_expiry_ask(
-    struct expiry *expiry, const struct config_group *group, struct readiness_word *word);
+/* Checks the group's certificates. Returns their number, including unreadable ones. */
+int certificate_expiry_check(
+    struct expiry *expiry, const struct config_group *group, struct readiness_fact_result *result);
 
-/* Is a server still to answer? That takes 3 s at most. */
+/* Returns true while a TLS handshake with a server is pending, which takes at most 3 s. */
 bool certificate_expiry_is_busy(const struct expiry *expiry);
 
 #endif

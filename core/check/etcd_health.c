@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "live/etcd/store_survey.h"
-#include "live/internal.h"
+#include "live/request.h"
 #include "live/resolve.h"
 
 #include <stdio.h>
@@ -10,9 +10,9 @@
 #include <string.h>
 #include <uthash.h>
 
-#define FRESH_MS     10000 /* how long a survey or a resolved name is used */
-#define FULL_PERCENT 80    /* of the quota; baton-peers(7) names this, and the next two */
-/* How many revisions an etcd may keep before it is taken to have no automatic compaction. */
+#define CACHE_MS     10000 /* cache lifetime of etcd's status report or of a DNS lookup */
+#define FULL_PERCENT 80    /* of etcd's space quota; baton-peers(7) states this limit */
+/* Revision counts above which etcd is assumed to have no automatic compaction. */
 #define HISTORY_MAX_NEVER_COMPACTED 1000
 #define HISTORY_MAX                 100000
 
@@ -21,7 +21,7 @@
 struct name {
     char *name;
     char addresses[PLACEMENT_ADDRESSES_MAX];
-    int64_t asked_ms;
+    int64_t lookup_ms;
     struct resolve *query;
     UT_hash_handle hh;
 };
@@ -29,7 +29,7 @@ struct name {
 struct etcd_health {
     struct world *world;
     bool peers;
-    struct store_survey *survey; /* NULL: none is under way */
+    struct store_survey *survey; /* running query of etcd's state, or NULL */
     int64_t surveyed_ms;
     struct etcd_report report;
     struct name *names;
@@ -37,8 +37,9 @@ struct etcd_health {
 
 /* ---- Quorum --------------------------------------------------------------------------------- */
 
-/* A member that advertises only loopback is on the machine that answered. */
-static int locate_member(
+/* Returns the node on which an etcd member runs, or GROUP_NOBODY. A member that advertises only
+ * loopback URLs is on the machine that returned the member list. */
+static int find_node_of_etcd_member(
     const struct etcd_report *report, const struct etcd_member *member,
     const struct placement *placement)
 {
@@ -46,22 +47,22 @@ static int locate_member(
     int node;
 
     for (int i = 0; i < member->n_urls; i++) {
-        if (!etcd_placement_is_loopback(member->url[i])) {
+        if (!etcd_placement_is_loopback_url(member->url[i])) {
             only_loopback = false;
-            node = etcd_placement_node_of(placement, member->url[i]);
+            node = etcd_placement_find_node_by_url(placement, member->url[i]);
             if (node != GROUP_NOBODY) {
                 return node;
             }
         }
     }
     node = only_loopback || report->n_members == 1
-               ? etcd_placement_node_of(placement, report->listed_by)
+               ? etcd_placement_find_node_by_url(placement, report->listed_by)
                : GROUP_NOBODY;
-    return node != GROUP_NOBODY ? node : etcd_placement_node_named(placement, member->name);
+    return node != GROUP_NOBODY ? node : etcd_placement_find_node_by_host(placement, member->name);
 }
 
-/* Only a member that is a configured endpoint can be seen to be down. */
-static bool is_down(const struct etcd_report *report, const struct etcd_member *member)
+/* Returns true if an etcd member did not answer; this is known only for configured endpoints. */
+static bool is_etcd_member_down(const struct etcd_report *report, const struct etcd_member *member)
 {
     for (int i = 0; i < report->n_servers; i++) {
         for (int j = 0; report->server[i].silent && j < member->n_urls; j++) {
@@ -73,10 +74,11 @@ static bool is_down(const struct etcd_report *report, const struct etcd_member *
     return false;
 }
 
-/* etcd may keep its majority, and still be out of everybody's reach. */
-static void judge_endpoints(
+/* Fails the check if all configured endpoints are on one node: etcd might survive that node, but
+ * would be unreachable. */
+static void check_endpoints_not_on_one_node(
     const struct etcd_report *report, const struct placement *placement,
-    struct readiness_word *word)
+    struct readiness_fact_result *result)
 {
     const char *endpoint[ETCD_MEMBERS_MAX];
     struct run_store store;
@@ -84,85 +86,88 @@ static void judge_endpoints(
     for (int i = 0; i < report->n_servers; i++) {
         endpoint[i] = report->server[i].url;
     }
-    store = etcd_placement_of_endpoints(placement, report->n_servers, endpoint);
+    store = etcd_placement_from_endpoints(placement, report->n_servers, endpoint);
     for (int i = 0; i < placement->site->n_nodes; i++) {
         if (store.on_node[i] > 0 && store.on_node[i] == store.n_members) {
-            word->outcome = GROUP_FAIL;
+            result->outcome = GROUP_FAIL;
             SET_TEXT(
-                word->detail,
-                "if %s dies, no node can take over: it has every configured endpoint of etcd",
+                result->detail,
+                "if %s dies, no node can take over: all configured etcd endpoints are on that node",
                 placement->site->node[i].name);
             SET_TEXT(
-                word->advice,
+                result->advice,
                 "run three etcd members on three machines, and list each as an <endpoint>");
         }
     }
 }
 
-/* A member on a node that is down is not counted as down: the node itself is reported. */
-static void judge_quorum(
+/* Checks that etcd keeps its majority if any one node dies. Members on the group's nodes never
+ * count as down, because a dead node is reported separately. */
+static void check_quorum_survives_node_loss(
     const struct etcd_report *report, const struct placement *placement,
-    struct readiness_word *word)
+    struct readiness_fact_result *result)
 {
     struct run_store store = {.n_members = report->n_members};
     const struct etcd_member *down = NULL;
     int n_down = 0, node;
 
     for (int i = 0; i < report->n_members; i++) {
-        node = locate_member(report, &report->member[i], placement);
+        node = find_node_of_etcd_member(report, &report->member[i], placement);
         if (node != GROUP_NOBODY) {
             store.on_node[node]++;
-        } else if (is_down(report, &report->member[i])) {
+        } else if (is_etcd_member_down(report, &report->member[i])) {
             down = &report->member[i];
             n_down++;
         }
     }
-    word->outcome = GROUP_FAIL;
-    if ((node = etcd_placement_critical_node(&store, 0)) != GROUP_NOBODY) {
+    result->outcome = GROUP_FAIL;
+    if ((node = etcd_placement_find_critical_node(&store, 0)) != GROUP_NOBODY) {
         SET_TEXT(
-            word->detail,
+            result->detail,
             "if %s dies, etcd loses its majority and no node can take over: %s has %d of %d etcd "
             "members",
             placement->site->node[node].name, placement->site->node[node].name, store.on_node[node],
             store.n_members);
-        SET_TEXT(word->advice, "run three etcd members on three machines; see baton-peers(7)");
+        SET_TEXT(result->advice, "run three etcd members on three machines; see baton-peers(7)");
     } else if (
-        down != NULL && (node = etcd_placement_critical_node(&store, n_down)) != GROUP_NOBODY) {
+        down != NULL &&
+        (node = etcd_placement_find_critical_node(&store, n_down)) != GROUP_NOBODY) {
         SET_TEXT(
-            word->detail,
+            result->detail,
             "if %s dies, etcd loses its majority and no node can take over: the etcd member %s "
             "does not answer",
             placement->site->node[node].name, down->name);
-        SET_TEXT(word->advice, "start etcd at %s, or repair the network to it", down->url[0]);
+        SET_TEXT(result->advice, "start etcd at %s, or repair the network to it", down->url[0]);
     } else if (report->n_members > 0) {
-        word->outcome = GROUP_OK;
+        result->outcome = GROUP_OK;
         SET_TEXT(
-            word->detail, "%d member%s; no node is needed for a majority", store.n_members,
-            store.n_members == 1 ? "" : "s");
-        judge_endpoints(report, placement, word);
+            result->detail, "etcd has %d member%s; no node is needed for a majority",
+            store.n_members, store.n_members == 1 ? "" : "s");
+        check_endpoints_not_on_one_node(report, placement, result);
     } else {
-        word->outcome = GROUP_UNKNOWN;
-        SET_TEXT(word->detail, "etcd has not listed its members: %.200s", report->error);
-        SET_TEXT(word->advice, "see whether etcd runs: etcdctl member list");
-        judge_endpoints(report, placement, word);
+        result->outcome = GROUP_UNKNOWN;
+        SET_TEXT(result->detail, "etcd has not listed its members: %.200s", report->error);
+        SET_TEXT(result->advice, "check that etcd is running: etcdctl member list");
+        check_endpoints_not_on_one_node(report, placement, result);
     }
 }
 
 /* ---- Space and compaction ------------------------------------------------------------------- */
 
-static void set_no_metrics(struct readiness_word *word)
+static void report_no_metrics(struct readiness_fact_result *result)
 {
-    word->outcome = GROUP_UNKNOWN;
-    SET_TEXT(word->detail, "no endpoint of etcd has answered GET /metrics");
-    SET_TEXT(word->advice, "see whether etcd runs: etcdctl endpoint status");
+    result->outcome = GROUP_UNKNOWN;
+    SET_TEXT(result->detail, "no endpoint of etcd has answered GET /metrics");
+    SET_TEXT(result->advice, "check that etcd is running: etcdctl endpoint status");
 }
 
-static double percent_used(const struct etcd_server *server)
+static double get_quota_percent_used(const struct etcd_server *server)
 {
     return 100 * (double)server->size_bytes / (double)server->quota_bytes;
 }
 
-static void judge_space(const struct etcd_report *report, struct readiness_word *word)
+static void check_etcd_space_quota(
+    const struct etcd_report *report, struct readiness_fact_result *result)
 {
     const struct etcd_server *fullest = NULL;
 
@@ -170,30 +175,31 @@ static void judge_space(const struct etcd_report *report, struct readiness_word 
         const struct etcd_server *server = &report->server[i];
 
         if (server->quota_bytes > 0 &&
-            (fullest == NULL || percent_used(server) > percent_used(fullest))) {
+            (fullest == NULL || get_quota_percent_used(server) > get_quota_percent_used(fullest))) {
             fullest = server;
         }
     }
-    SET_TEXT(word->advice, "compact and defragment etcd; see WHEN ETCD FILLS UP in baton-peers(7)");
+    SET_TEXT(result->advice, "compact and defragment etcd; see baton-peers(7)");
     if (report->no_space) {
-        word->outcome = GROUP_FAIL;
+        result->outcome = GROUP_FAIL;
         SET_TEXT(
-            word->detail,
+            result->detail,
             "etcd is full (alarm NOSPACE) and accepts no writes, so no node can take over");
     } else if (fullest == NULL) {
-        set_no_metrics(word);
+        report_no_metrics(result);
     } else {
-        word->outcome = percent_used(fullest) >= FULL_PERCENT ? GROUP_FAIL : GROUP_OK;
+        result->outcome = get_quota_percent_used(fullest) >= FULL_PERCENT ? GROUP_FAIL : GROUP_OK;
         SET_TEXT(
-            word->detail, "%s%.100s uses %.0f%% of its quota of %.4g MiB",
-            word->outcome == GROUP_FAIL ? "etcd is filling up: " : "", fullest->url,
-            percent_used(fullest), (double)fullest->quota_bytes / (1 << 20));
+            result->detail, "%s%.100s uses %.0f%% of its quota of %.4g MiB",
+            result->outcome == GROUP_FAIL ? "etcd is filling up: " : "", fullest->url,
+            get_quota_percent_used(fullest), (double)fullest->quota_bytes / (1 << 20));
     }
 }
 
-/* Only the leader compacts, and any member may lead: so all need the setting. If it is not on their
- * command lines, only the history shows whether they have it. */
-static void judge_compaction(const struct etcd_report *report, struct readiness_word *word)
+/* Checks that every member has automatic compaction, because only the leader compacts and any
+ * member may lead. Without the command-line option, the number of retained revisions decides. */
+static void check_auto_compaction_enabled(
+    const struct etcd_report *report, struct readiness_fact_result *result)
 {
     const struct etcd_server *unset = NULL;
     bool answered = false;
@@ -206,48 +212,48 @@ static void judge_compaction(const struct etcd_report *report, struct readiness_
         unset = server->revision > 0 && !server->auto_compaction ? server : unset;
     }
     if (!answered) {
-        set_no_metrics(word);
+        report_no_metrics(result);
         return;
     }
-    word->outcome = GROUP_OK;
+    result->outcome = GROUP_OK;
     if (unset == NULL) {
-        SET_TEXT(word->detail, "automatic compaction is on");
+        SET_TEXT(result->detail, "automatic compaction is on");
         return;
     }
     history = unset->revision - unset->compacted;
     SET_TEXT(
-        word->advice,
+        result->advice,
         "start each etcd member with --auto-compaction-retention=1h; see baton-peers(7)");
     if (unset->compacted == 0) {
-        word->outcome = history >= HISTORY_MAX_NEVER_COMPACTED ? GROUP_FAIL : GROUP_UNKNOWN;
+        result->outcome = history >= HISTORY_MAX_NEVER_COMPACTED ? GROUP_FAIL : GROUP_UNKNOWN;
         SET_TEXT(
-            word->detail,
-            "no compaction so far (revision %lld), and %.100s shows no setting for it: without "
-            "compaction etcd fills up",
+            result->detail,
+            "etcd was never compacted (revision %lld), and %.100s shows no auto-compaction option: "
+            "without compaction etcd fills up",
             history, unset->url);
     } else {
-        word->outcome = history >= HISTORY_MAX ? GROUP_FAIL : GROUP_OK;
-        SET_TEXT(word->detail, "the last compaction was %lld revisions ago", history);
+        result->outcome = history >= HISTORY_MAX ? GROUP_FAIL : GROUP_OK;
+        SET_TEXT(result->detail, "the last compaction was %lld revisions ago", history);
     }
 }
 
-void etcd_health_judge(
+void etcd_health_evaluate_report(
     const struct etcd_report *report, enum readiness_fact fact, const struct placement *placement,
-    struct readiness_word *word)
+    struct readiness_fact_result *result)
 {
     if (fact == READINESS_ETCD_QUORUM) {
-        judge_quorum(report, placement, word);
+        check_quorum_survives_node_loss(report, placement, result);
     } else if (fact == READINESS_ETCD_SPACE) {
-        judge_space(report, word);
+        check_etcd_space_quota(report, result);
     } else {
-        judge_compaction(report, word);
+        check_auto_compaction_enabled(report, result);
     }
 }
 
-/* ---- Names ---------------------------------------------------------------------------------- */
+/* ---- DNS cache ------------------------------------------------------------------------------ */
 
-/* A name that can't be resolved now keeps the addresses that it had. */
-static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
+/* Caches the addresses of a host name. A failed lookup keeps the previous addresses. */
+static void on_name_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
 {
     struct name *name = arg;
 
@@ -259,7 +265,8 @@ static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *wh
     }
 }
 
-static void resolve_cached(void *arg, const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
+static void resolve_host_name_cached(
+    void *arg, const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
     struct etcd_health *health = arg;
     int64_t now_ms = world_now_ms(health->world);
@@ -269,52 +276,54 @@ static void resolve_cached(void *arg, const char *host, char addresses[PLACEMENT
     if (name == NULL) {
         name = calloc(1, sizeof *name);
         name->name = strdup(host);
-        name->asked_ms = now_ms - FRESH_MS;
+        name->lookup_ms = now_ms - CACHE_MS;
         HASH_ADD_STR(health->names, name, name);
     }
-    if (name->query == NULL && now_ms - name->asked_ms >= FRESH_MS) {
-        name->asked_ms = now_ms;
-        name->query = resolve_start(live_of(health->world), host, 0, on_resolved, name);
+    if (name->query == NULL && now_ms - name->lookup_ms >= CACHE_MS) {
+        name->lookup_ms = now_ms;
+        name->query =
+            resolve_start(live_from_world(health->world), host, 0, on_name_resolved, name);
     }
     text_copy(addresses, PLACEMENT_ADDRESSES_MAX, name->addresses);
 }
 
-/* ---- Surveys -------------------------------------------------------------------------------- */
+/* ---- Surveys of etcd's state ---------------------------------------------------------------- */
 
-/* Judging each group once starts the lookups of all the names that the checks will need. */
-static void on_survey(void *arg, const struct etcd_report *report)
+/* Stores etcd's status report. The first time, also starts the DNS lookups for all groups. */
+static void on_etcd_status_report(void *arg, const struct etcd_report *report)
 {
     struct etcd_health *health = arg;
-    const struct config *config = live_config(live_of(health->world));
+    const struct config *config = live_from_world(health->world)->config;
     bool first = health->report.n_members == 0;
 
     health->survey = NULL;
     health->report = *report;
     for (int i = 0; first && i < config->n_groups; i++) {
         struct site site = {0};
-        struct placement placement = {&site, health->peers, resolve_cached, health};
-        struct readiness_word word;
+        struct placement placement = {&site, health->peers, resolve_host_name_cached, health};
+        struct readiness_fact_result result;
 
-        config_site(config, &config->group[i], &site);
-        judge_quorum(report, &placement, &word);
+        config_describe_group_for_policy(config, &config->group[i], &site);
+        check_quorum_survives_node_loss(report, &placement, &result);
     }
 }
 
-static void start_survey(struct etcd_health *health)
+static void start_etcd_status_query(struct etcd_health *health)
 {
     health->surveyed_ms = world_now_ms(health->world);
-    health->survey = store_survey_start(live_of(health->world), on_survey, health);
+    health->survey = store_start_etcd_health_check(
+        live_from_world(health->world), on_etcd_status_report, health);
 }
 
 void etcd_health_check(
     struct etcd_health *health, enum readiness_fact fact, const struct site *site,
-    struct readiness_word *word)
+    struct readiness_fact_result *result)
 {
-    struct placement placement = {site, health->peers, resolve_cached, health};
+    struct placement placement = {site, health->peers, resolve_host_name_cached, health};
 
-    etcd_health_judge(&health->report, fact, &placement, word);
-    if (health->survey == NULL && world_now_ms(health->world) - health->surveyed_ms >= FRESH_MS) {
-        start_survey(health);
+    etcd_health_evaluate_report(&health->report, fact, &placement, result);
+    if (health->survey == NULL && world_now_ms(health->world) - health->surveyed_ms >= CACHE_MS) {
+        start_etcd_status_query(health);
     }
 }
 
@@ -324,7 +333,8 @@ bool etcd_health_is_busy(const struct etcd_health *health)
         return false;
     }
     for (const struct name *name = health->names; name != NULL; name = name->hh.next) {
-        if (name->query != NULL && world_now_ms(health->world) - name->asked_ms < STORE_SURVEY_MS) {
+        if (name->query != NULL &&
+            world_now_ms(health->world) - name->lookup_ms < STORE_SURVEY_MS) {
             return true;
         }
     }
@@ -342,7 +352,7 @@ struct etcd_health *etcd_health_new(const struct config *config, struct world *l
     health->world = live;
     health->peers = config->peers != NULL;
     SET_TEXT(health->report.error, "no answer yet");
-    start_survey(health);
+    start_etcd_status_query(health);
     return health;
 }
 
@@ -353,7 +363,7 @@ void etcd_health_free(struct etcd_health *health)
     if (health == NULL) {
         return;
     }
-    store_survey_cancel(health->survey);
+    store_cancel_etcd_health_check(health->survey);
     name = health->names;
     HASH_CLEAR(hh, health->names);
     for (; name != NULL; name = next) {

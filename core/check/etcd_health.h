@@ -1,9 +1,8 @@
-/* Will etcd be there when a failover needs it? The facts READINESS_ETCD_*, for the daemon and for
- * `baton preflight`.
+/* Checks that etcd will be available when a failover needs it: quorum, space and compaction.
  *
- * A check is answered at once, from the last survey of etcd. If that survey is old, the check
- * starts the next one. All groups share the surveys. Nothing blocks.
- */
+ * Provides the readiness checks READINESS_ETCD_* to the daemon and `baton preflight`. A check never
+ * blocks. It uses a cached report of etcd's members and metrics, which all groups share, and
+ * queries etcd again if that report is old. */
 #ifndef BATON_CHECK_ETCD_HEALTH_H
 #define BATON_CHECK_ETCD_HEALTH_H
 
@@ -13,21 +12,21 @@
 
 struct etcd_health;
 
-/* Starts the first survey. `live` is the live world. NULL if `config` has no etcd. */
+/* Creates the etcd health checker and starts querying etcd. NULL if `config` has no etcd. */
 struct etcd_health *etcd_health_new(const struct config *config, struct world *live);
-/* Before the world is freed. NULL is fine. */
+/* Frees the etcd health checker (may be NULL). Call this before freeing its I/O layer. */
 void etcd_health_free(struct etcd_health *health);
 
-/* Is a survey under way, or is a name being resolved? NULL is fine. */
+/* Returns true while a query of etcd's status or a DNS lookup is pending. `health` may be NULL. */
 bool etcd_health_is_busy(const struct etcd_health *health);
 
 void etcd_health_check(
     struct etcd_health *health, enum readiness_fact fact, const struct site *site,
-    struct readiness_word *word);
+    struct readiness_fact_result *result);
 
-/* The same for a given report. */
-void etcd_health_judge(
+/* Like etcd_health_check, but evaluates the given `report` instead of the cached one. */
+void etcd_health_evaluate_report(
     const struct etcd_report *report, enum readiness_fact fact, const struct placement *placement,
-    struct readiness_word *word);
+    struct readiness_fact_result *result);
 
 #endif

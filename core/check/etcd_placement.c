@@ -13,8 +13,8 @@
 
 /* ---- Hosts and addresses -------------------------------------------------------------------- */
 
-/* Without the brackets of IPv6. Returns `host`. */
-static char *host_of(const char *url, char host[HOST_MAX])
+/* Copies the host of `url` to `host`, without IPv6 brackets. Returns `host`. */
+static char *extract_url_host(const char *url, char host[HOST_MAX])
 {
     const char *scheme_end = strstr(url, "://"), *start = scheme_end != NULL ? scheme_end + 3 : url;
     bool bracketed = *start == '[';
@@ -24,7 +24,7 @@ static char *host_of(const char *url, char host[HOST_MAX])
     return host;
 }
 
-/* " 10.0.0.1 "; "" if it is no IP address. */
+/* Formats an IP address between spaces, as in " 10.0.0.1 "; writes "" for other families. */
 static void format_address(const struct sockaddr *address, char *text, size_t size)
 {
     socklen_t len =
@@ -49,7 +49,7 @@ void etcd_placement_format_addresses(
     }
 }
 
-static bool look_up(const char *host, int flags, char addresses[PLACEMENT_ADDRESSES_MAX])
+static bool resolve_addresses(const char *host, int flags, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
     struct addrinfo hints = {.ai_flags = flags, .ai_socktype = SOCK_STREAM}, *found = NULL;
     bool known = getaddrinfo(host, NULL, &hints, &found) == 0;
@@ -61,22 +61,22 @@ static bool look_up(const char *host, int flags, char addresses[PLACEMENT_ADDRES
     return known;
 }
 
-/* False: `host` is a name that must be resolved. */
-static bool parse_host(const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
+/* Parses a numeric address or "localhost". Returns false if `host` needs a DNS lookup. */
+static bool parse_numeric_host(const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
-    return look_up(
+    return resolve_addresses(
         strcasecmp(host, "localhost") == 0 ? "127.0.0.1" : host, AI_NUMERICHOST, addresses);
 }
 
-static void find_addresses(
+static void find_host_ip_addresses(
     const struct placement *placement, const char *host, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
-    if (!parse_host(host, addresses)) {
+    if (!parse_numeric_host(host, addresses)) {
         placement->resolve(placement->arg, host, addresses);
     }
 }
 
-static bool share_address(const char *a, const char *b)
+static bool has_common_address(const char *a, const char *b)
 {
     char one[96];
 
@@ -89,15 +89,15 @@ static bool share_address(const char *a, const char *b)
     return false;
 }
 
-static bool has_loopback(const char *addresses)
+static bool has_loopback_address(const char *addresses)
 {
-    return strstr(addresses, " 127.") != NULL || share_address(" ::1 0.0.0.0 :: ", addresses);
+    return strstr(addresses, " 127.") != NULL || has_common_address(" ::1 0.0.0.0 :: ", addresses);
 }
 
 static bool is_this_machine(const char *addresses)
 {
     struct ifaddrs *all = NULL;
-    bool found = has_loopback(addresses);
+    bool found = has_loopback_address(addresses);
     char one[96];
 
     if (found || getifaddrs(&all) != 0) {
@@ -106,7 +106,7 @@ static bool is_this_machine(const char *addresses)
     for (const struct ifaddrs *each = all; each != NULL && !found; each = each->ifa_next) {
         if (each->ifa_addr != NULL) {
             format_address(each->ifa_addr, one, sizeof one);
-            found = share_address(one, addresses);
+            found = has_common_address(one, addresses);
         }
     }
     freeifaddrs(all);
@@ -115,7 +115,7 @@ static bool is_this_machine(const char *addresses)
 
 /* ---- Nodes ---------------------------------------------------------------------------------- */
 
-int etcd_placement_node_named(const struct placement *placement, const char *host)
+int etcd_placement_find_node_by_host(const struct placement *placement, const char *host)
 {
     for (int i = 0; i < placement->site->n_nodes; i++) {
         const struct site_node *node = &placement->site->node[i];
@@ -129,26 +129,27 @@ int etcd_placement_node_named(const struct placement *placement, const char *hos
     return GROUP_NOBODY;
 }
 
-bool etcd_placement_is_loopback(const char *url)
+bool etcd_placement_is_loopback_url(const char *url)
 {
     char host[HOST_MAX], addresses[PLACEMENT_ADDRESSES_MAX];
 
-    return parse_host(host_of(url, host), addresses) && has_loopback(addresses);
+    return parse_numeric_host(extract_url_host(url, host), addresses) &&
+           has_loopback_address(addresses);
 }
 
-int etcd_placement_node_of(const struct placement *placement, const char *url)
+int etcd_placement_find_node_by_url(const struct placement *placement, const char *url)
 {
     const struct site *site = placement->site;
     char host[HOST_MAX], addresses[PLACEMENT_ADDRESSES_MAX], of_node[PLACEMENT_ADDRESSES_MAX];
-    int node = etcd_placement_node_named(placement, host_of(url, host));
+    int node = etcd_placement_find_node_by_host(placement, extract_url_host(url, host));
 
     if (node != GROUP_NOBODY) {
         return node;
     }
-    find_addresses(placement, host, addresses);
+    find_host_ip_addresses(placement, host, addresses);
     for (int i = 0; i < site->n_nodes; i++) {
-        find_addresses(placement, site->node[i].address, of_node);
-        if (share_address(addresses, of_node)) {
+        find_host_ip_addresses(placement, site->node[i].address, of_node);
+        if (has_common_address(addresses, of_node)) {
             return i;
         }
     }
@@ -156,7 +157,7 @@ int etcd_placement_node_of(const struct placement *placement, const char *url)
                                                             : GROUP_NOBODY;
 }
 
-struct run_store etcd_placement_of_endpoints(
+struct run_store etcd_placement_from_endpoints(
     const struct placement *placement, int n_endpoints, const char *const *endpoint)
 {
     struct run_store store = {0};
@@ -165,12 +166,12 @@ struct run_store etcd_placement_of_endpoints(
     for (int i = 0; i < n_endpoints; i++) {
         int node;
 
-        if (placement->peers && etcd_placement_is_loopback(endpoint[i])) {
+        if (placement->peers && etcd_placement_is_loopback_url(endpoint[i])) {
             on_each = true;
             continue;
         }
         store.n_members++;
-        node = etcd_placement_node_of(placement, endpoint[i]);
+        node = etcd_placement_find_node_by_url(placement, endpoint[i]);
         if (node != GROUP_NOBODY) {
             store.on_node[node]++;
         }
@@ -184,7 +185,7 @@ struct run_store etcd_placement_of_endpoints(
     return store;
 }
 
-int etcd_placement_critical_node(const struct run_store *store, int n_down)
+int etcd_placement_find_critical_node(const struct run_store *store, int n_down)
 {
     for (int i = 0; i < GROUP_NODES_MAX; i++) {
         if (store->on_node[i] > 0 && 2 * (store->on_node[i] + n_down) >= store->n_members) {
@@ -194,15 +195,15 @@ int etcd_placement_critical_node(const struct run_store *store, int n_down)
     return GROUP_NOBODY;
 }
 
-/* ---- By the configuration alone ------------------------------------------------------------- */
+/* ---- Placement according to the configuration ----------------------------------------------- */
 
 static void resolve_blocking(void *arg, const char *name, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
     (void)arg;
-    look_up(name, 0, addresses);
+    resolve_addresses(name, 0, addresses);
 }
 
-struct run_store etcd_placement_of_config(
+struct run_store etcd_placement_from_config(
     const struct config *config, const struct config_group *group)
 {
     const struct config_etcd *etcd = config_etcd(config);
@@ -212,16 +213,16 @@ struct run_store etcd_placement_of_config(
     if (etcd == NULL) {
         return (struct run_store){0};
     }
-    config_site(config, group, &site);
+    config_describe_group_for_policy(config, group, &site);
     site.self = group->self != GROUP_NOBODY ? site.self : NULL;
-    return etcd_placement_of_endpoints(
+    return etcd_placement_from_endpoints(
         &placement, etcd->n_endpoints, (const char *const *)etcd->endpoint);
 }
 
-void etcd_placement_warn(
+void etcd_placement_warn_of_quorum_risk(
     const struct config *config, const struct config_group *group, const struct run_store *store)
 {
-    int node = etcd_placement_critical_node(store, 0);
+    int node = etcd_placement_find_critical_node(store, 0);
 
     if (node == GROUP_NOBODY) {
         return;
@@ -230,7 +231,7 @@ void etcd_placement_warn(
         stderr,
         "%s:%d: warning: if %s dies, etcd loses its majority and %s can't fail over: judging by "
         "the endpoints, %s has %d of %d etcd members. Run three members on three machines, and "
-        "list each as an <endpoint>. baton preflight asks etcd for its real members\n",
+        "list each as an <endpoint>. baton preflight checks etcd's actual member list\n",
         config->file, config_etcd(config)->line, group->node[node].name, group->name,
         group->node[node].name, store->on_node[node], store->n_members);
 }

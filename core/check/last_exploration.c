@@ -14,44 +14,45 @@
 #include <unistd.h>
 
 #define EXPLORED_PATH_MAX  4096
-#define EXPLORED_BYTES_MAX ((size_t)64 * 1024) /* of its file, which has some 500 */
+#define EXPLORED_BYTES_MAX ((size_t)64 * 1024) /* size limit; a normal file has about 500 bytes */
 
-static bool path_of(
-    const char *state_directory, const char *group, const char *end, char *path, size_t size)
+static bool format_result_path(
+    const char *state_directory, const char *group, const char *suffix, char *path, size_t size)
 {
-    return snprintf(path, size, "%s/explored/%s%s", state_directory, group, end) < (int)size;
+    return snprintf(path, size, "%s/explored/%s%s", state_directory, group, suffix) < (int)size;
 }
 
-static enum baton_err write_result(
+static enum baton_err write_result_json_file(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error)
 {
-    char path[EXPLORED_PATH_MAX], beside[EXPLORED_PATH_MAX], digest[32];
+    char path[EXPLORED_PATH_MAX], temp_path[EXPLORED_PATH_MAX], digest[32];
     json_t *object;
     bool ok;
     int fd;
 
     snprintf(path, sizeof path, "%s/explored", state_directory);
     if (mkdir(path, 0755) != 0 && errno != EEXIST) {
-        return baton_fail(error, BATON_IO, "%s: can't be made: %s", path, strerror(errno));
+        return baton_fail(
+            error, BATON_IO, "%s: can't create the directory: %s", path, strerror(errno));
     }
-    if (!path_of(state_directory, group, ".json", path, sizeof path) ||
-        !path_of(state_directory, group, ".new", beside, sizeof beside)) {
-        return baton_fail(error, BATON_LIMIT, "%s: this folder's name is too long", path);
+    if (!format_result_path(state_directory, group, ".json", path, sizeof path) ||
+        !format_result_path(state_directory, group, ".new", temp_path, sizeof temp_path)) {
+        return baton_fail(error, BATON_LIMIT, "%s: the path is too long", path);
     }
     snprintf(digest, sizeof digest, "%016" PRIx64, explored->digest);
     object = json_pack(
         "{s:s,s:I,s:b,s:b,s:i,s:I,s:s}", "digest", digest, "wall_ms", (json_int_t)explored->wall_ms,
         "complete", explored->complete, "failed", explored->failed, "faults", explored->faults,
         "runs", (json_int_t)explored->runs, "text", explored->text);
-    unlink(beside);
-    fd = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    unlink(temp_path);
+    fd = open(temp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     ok = fd >= 0 && object != NULL && json_dumpfd(object, fd, JSON_INDENT(2)) == 0;
-    ok = fd >= 0 && close(fd) == 0 && ok && rename(beside, path) == 0;
+    ok = fd >= 0 && close(fd) == 0 && ok && rename(temp_path, path) == 0;
     json_decref(object);
     if (!ok) {
         baton_fail(error, BATON_IO, "%s: can't be written: %s", path, strerror(errno));
-        unlink(beside);
+        unlink(temp_path);
         return BATON_IO;
     }
     return BATON_OK;
@@ -65,11 +66,11 @@ enum baton_err last_exploration_write(
     struct owner_saved saved;
     enum baton_err err;
 
-    path_of(state_directory, group, ".json", path, sizeof path);
-    err = owner_enter(path, TRUST_NO_USER, &saved)
-              ? write_result(state_directory, group, explored, error)
+    format_result_path(state_directory, group, ".json", path, sizeof path);
+    err = owner_impersonate_path_owner(path, TRUST_NO_USER, &saved)
+              ? write_result_json_file(state_directory, group, explored, error)
               : baton_fail(error, BATON_IO, "%s: can't be written: %s", path, strerror(errno));
-    owner_leave(&saved);
+    owner_end_impersonation(&saved);
     return err;
 }
 
@@ -81,24 +82,24 @@ enum baton_err last_exploration_read(
     const char *digest = NULL, *text = NULL;
     json_int_t wall_ms = 0, runs = 0;
     int complete = 0, failed = 0;
-    json_error_t wrong;
+    json_error_t json_error;
     json_t *object;
     enum baton_err err = BATON_OK;
     int fd;
 
     memset(explored, 0, sizeof *explored);
-    if (!path_of(state_directory, group, ".json", path, sizeof path)) {
-        return baton_fail(error, BATON_LIMIT, "%s: this folder's name is too long", path);
+    if (!format_result_path(state_directory, group, ".json", path, sizeof path)) {
+        return baton_fail(error, BATON_LIMIT, "%s: the path is too long", path);
     }
-    fd = owner_open(path);
+    fd = owner_open_as_file_owner(path);
     if (fd < 0) {
         return baton_fail(
             error, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, "%s: %s", path, strerror(errno));
     }
-    object = json_file_read(fd, EXPLORED_BYTES_MAX, &wrong);
+    object = json_file_read(fd, EXPLORED_BYTES_MAX, &json_error);
     close(fd);
     if (object == NULL) {
-        return baton_fail(error, BATON_INVALID, "%s: %s", path, wrong.text);
+        return baton_fail(error, BATON_INVALID, "%s: %s", path, json_error.text);
     }
     if (json_unpack(
             object, "{s:s,s:I,s:b,s:b,s:i,s:I,s:s}", "digest", &digest, "wall_ms", &wall_ms,

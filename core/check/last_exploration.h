@@ -1,8 +1,7 @@
-/* What `baton explore` found out last about a group: STATE/explored/GROUP.json.
+/* Stores the result of the last `baton explore` of a group in STATE/explored/GROUP.json.
  *
- * `baton preflight` and the daemon's readiness read it, to say whether the policy as it is now,
- * for the group as it is configured now, was explored. A small file; blocks.
- */
+ * `baton preflight` and the daemon's readiness checks read the file to report whether the current
+ * policy and configuration were explored. The functions block, but the file is small. */
 #ifndef BATON_CHECK_LAST_EXPLORATION_H
 #define BATON_CHECK_LAST_EXPLORATION_H
 
@@ -13,21 +12,21 @@
 #include <stdint.h>
 
 struct explored {
-    uint64_t digest; /* policy_trial_digest of what was explored */
-    int64_t wall_ms; /* when it ended */
-    bool complete;   /* all that was asked for was tried */
+    uint64_t digest; /* hash of the policy and group configuration that were simulated */
+    int64_t wall_ms; /* wall time at which the exploration ended */
+    bool complete;   /* all requested fault sequences were simulated */
     bool failed;
-    int faults; /* at once */
+    int faults; /* maximum number of simultaneous faults */
     int64_t runs;
-    char text[GROUP_TEXT_MAX]; /* FAILED: what was found */
+    char text[GROUP_TEXT_MAX]; /* description of the failure, if `failed` */
 };
 
-/* Written beside it and renamed. The folder is made, but not STATE. BATON_IO */
+/* Atomically saves the result of `baton explore`. Creates STATE/explored, but not STATE. */
 enum baton_err last_exploration_write(
     const char *state_directory, const char *group, const struct explored *explored,
     struct baton_error *error);
 
-/* BATON_NOT_FOUND: there is none. BATON_IO, BATON_INVALID */
+/* Reads the group's last `baton explore` result. Returns BATON_NOT_FOUND if there is none. */
 enum baton_err last_exploration_read(
     const char *state_directory, const char *group, struct explored *explored,
     struct baton_error *error);

@@ -1,4 +1,4 @@
-/* Policies and modules, from their files. */
+/* Loads Lua policies and modules from files; see loader.h. */
 #include "check/loader.h"
 
 #include "engine/policy/host.h"
@@ -17,7 +17,7 @@
 
 /* ---- Files ---------------------------------------------------------------------------- */
 
-static enum baton_err check_file(
+static enum baton_err check_file_type_mode_and_size(
     const char *file, const struct stat *status, struct baton_error *error)
 {
     if (!S_ISREG(status->st_mode)) {
@@ -26,20 +26,20 @@ static enum baton_err check_file(
     if ((status->st_mode & S_IWOTH) != 0) {
         return baton_fail(
             error, BATON_INVALID,
-            "%s: everybody may write it (mode %04o), and so run commands on the nodes: chmod o-w "
-            "%s",
+            "%s: the file is world-writable (mode %04o), so any user could run commands on the "
+            "nodes: chmod o-w %s",
             file, (unsigned)status->st_mode & 07777, file);
     }
     if (status->st_size > LOADER_FILE_MAX) {
         return baton_fail(
-            error, BATON_LIMIT, "%s: has %lld bytes, a policy has at most %d", file,
-            (long long)status->st_size, LOADER_FILE_MAX);
+            error, BATON_LIMIT, "%s: the file has %lld bytes, but a policy may have at most %d",
+            file, (long long)status->st_size, LOADER_FILE_MAX);
     }
     return BATON_OK;
 }
 
-/* Read all; one byte more than the size says, so that a file that grows is noticed. */
-static enum baton_err read_all(
+/* Reads the whole file, and tries one byte more than `size` to detect a file that is growing. */
+static enum baton_err read_file_contents(
     int fd, const char *file, size_t size, char **text, size_t *len, struct baton_error *error)
 {
     char *buffer = malloc(size + 1);
@@ -52,7 +52,8 @@ static enum baton_err read_all(
     if (n < 0 || used > size) {
         free(buffer);
         return baton_fail(
-            error, BATON_IO, "%s: %s", file, n < 0 ? strerror(errno) : "changed while it was read");
+            error, BATON_IO, "%s: %s", file,
+            n < 0 ? strerror(errno) : "the file changed while it was read");
     }
     buffer[used] = '\0';
     *text = buffer;
@@ -60,7 +61,8 @@ static enum baton_err read_all(
     return BATON_OK;
 }
 
-enum baton_err loader_read(const char *file, char **text, size_t *len, struct baton_error *error)
+enum baton_err loader_read_file(
+    const char *file, char **text, size_t *len, struct baton_error *error)
 {
     int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     struct stat status;
@@ -70,29 +72,26 @@ enum baton_err loader_read(const char *file, char **text, size_t *len, struct ba
         return baton_fail(
             error, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, "%s: %s", file, strerror(errno));
     }
-    if (fstat(fd, &status) != 0) {
-        err = baton_fail(error, BATON_IO, "%s: %s", file, strerror(errno));
-        goto out;
-    }
-    err = check_file(file, &status, error);
+    err = fstat(fd, &status) == 0 ? check_file_type_mode_and_size(file, &status, error)
+                                  : baton_fail(error, BATON_IO, "%s: %s", file, strerror(errno));
     if (err == BATON_OK) {
-        err = read_all(fd, file, (size_t)status.st_size, text, len, error);
+        err = read_file_contents(fd, file, (size_t)status.st_size, text, len, error);
     }
-out:
     close(fd);
     return err;
 }
 
-static enum baton_err read_wanted(
-    const struct loader_want *want, const char *file, char **text, size_t *len,
+static enum baton_err read_trusted_file(
+    const struct loader_options *options, const char *file, char **text, size_t *len,
     struct baton_error *error)
 {
     char why[1000];
 
-    if (want->acts && access(file, F_OK) == 0 && !trust_path(file, TRUST_FILE, why, sizeof why)) {
+    if (options->check_trust && access(file, F_OK) == 0 &&
+        !trust_check_file_and_parent_dirs(file, TRUST_FILE, why, sizeof why)) {
         return baton_fail(error, BATON_INVALID, "%s", why);
     }
-    return loader_read(file, text, len, error);
+    return loader_read_file(file, text, len, error);
 }
 
 static bool is_module_name(const char *name)
@@ -101,8 +100,9 @@ static bool is_module_name(const char *name)
            strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") == strlen(name);
 }
 
-/* Changes `file` to the module in the first subfolder that has it, in the order of their names. */
-static void find_in_subfolders(const char *directory, const char *name, char *file, size_t size)
+/* Sets `file` to the module's path in the first subdirectory, in name order, that contains it. */
+static void find_module_in_subdirectories(
+    const char *directory, const char *name, char *file, size_t size)
 {
     struct dirent **entries = NULL;
     int count = scandir(directory, &entries, NULL, alphasort);
@@ -126,55 +126,56 @@ enum baton_err loader_read_module(
     void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
     struct baton_error *error)
 {
-    const struct loader_want *want = arg;
+    const struct loader_options *options = arg;
     bool is_script = strncmp(name, POLICY_SCRIPTS, strlen(POLICY_SCRIPTS)) == 0;
     int n;
 
     if (!is_script && !is_module_name(name)) {
         return baton_fail(error, BATON_INVALID, "\"%.64s\" is not a valid module name", name);
     }
-    n = snprintf(file, file_size, "%s/%s%s", want->lua_directory, name, is_script ? "" : ".lua");
+    n = snprintf(file, file_size, "%s/%s%s", options->lua_directory, name, is_script ? "" : ".lua");
     if (n < 0 || (size_t)n >= file_size) {
         return baton_fail(
-            error, BATON_LIMIT, "%s: this folder's name is too long", want->lua_directory);
+            error, BATON_LIMIT, "%s: the path of the Lua directory is too long",
+            options->lua_directory);
     }
     if (!is_script && access(file, F_OK) != 0) {
-        find_in_subfolders(want->lua_directory, name, file, file_size);
+        find_module_in_subdirectories(options->lua_directory, name, file, file_size);
     }
-    return read_wanted(want, file, text, len, error);
+    return read_trusted_file(options, file, text, len, error);
 }
 
-/* ---- The world in which nothing happens ------------------------------------------------ */
+/* ---- A stub world that performs no I/O ------------------------------------------------- */
 
-static int64_t idle_time(struct world *world)
+static int64_t stub_get_time(struct world *world)
 {
     (void)world;
     return 1;
 }
 
-static uint64_t idle_random(struct world *world)
+static uint64_t stub_get_random(struct world *world)
 {
     (void)world;
     return 4;
 }
 
-static uint64_t idle_start(
+static uint64_t stub_start_io_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     (void)world;
     (void)request;
     (void)done;
     (void)arg;
-    return 1; /* and never ends */
+    return 1;
 }
 
-static void idle_cancel(struct world *world, uint64_t request)
+static void stub_cancel_io_request(struct world *world, uint64_t request)
 {
     (void)world;
     (void)request;
 }
 
-static void idle_record(
+static void stub_write_journal_records(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
@@ -187,7 +188,7 @@ static void idle_record(
     (void)arg;
 }
 
-static void idle_observe(
+static void stub_record_probe_result(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
@@ -200,33 +201,34 @@ static void idle_observe(
     (void)detail;
 }
 
-static void idle_log(struct world *world, const struct world_log *line)
+static void stub_write_log(struct world *world, const struct world_log *line)
 {
     (void)world;
     (void)line;
 }
 
-struct world *loader_world(void)
+struct world *loader_stub_io_interface(void)
 {
     static const struct world_ops ops = {
-        .now_ms = idle_time,
-        .wall_ms = idle_time,
-        .random = idle_random,
-        .start = idle_start,
-        .cancel = idle_cancel,
-        .record = idle_record,
-        .observe = idle_observe,
-        .log = idle_log,
+        .now_ms = stub_get_time,
+        .wall_ms = stub_get_time,
+        .random = stub_get_random,
+        .start = stub_start_io_request,
+        .cancel = stub_cancel_io_request,
+        .record = stub_write_journal_records,
+        .observe = stub_record_probe_result,
+        .log = stub_write_log,
     };
     static struct world world = {&ops};
 
     return &world;
 }
 
-/* ---- failoverConfig.xml, for the checks of a policy --------------------------------------- */
+/* ---- Parsing failoverConfig.xml for a policy's checks ------------------------------------- */
 
-/* failover_settings(text). The values are copied first, because a push may throw. */
-static int failover_settings(lua_State *L)
+/* Implements the Lua function failover_settings(text). Copies the values to the C stack first,
+ * because a push may raise a Lua error and leak them. */
+static int lua_parse_failover_settings(lua_State *L)
 {
     struct config_failover found;
     struct baton_error error;
@@ -234,8 +236,8 @@ static int failover_settings(lua_State *L)
     size_t len;
     const char *text = luaL_checklstring(L, 1, &len);
 
-    limits_charge(L, (lua_Integer)len + 1000);
-    if (config_parse_failover(text, len, &found, &error) != BATON_OK) {
+    limits_charge_instructions(L, (lua_Integer)len + 1000);
+    if (config_parse_smartermail_xml(text, len, &found, &error) != BATON_OK) {
         lua_pushnil(L);
         lua_pushstring(L, error.text);
         return 2;
@@ -260,83 +262,60 @@ static int failover_settings(lua_State *L)
     return 1;
 }
 
-void loader_add_globals(lua_State *L)
+void loader_add_lua_globals(lua_State *L)
 {
-    lua_register(L, "failover_settings", failover_settings);
+    lua_register(L, "failover_settings", lua_parse_failover_settings);
 }
 
 /* ---- Loading -------------------------------------------------------------------------- */
 
-enum baton_err loader_source(
-    const struct loader_want *want, const struct policy_source *source, struct policy **out,
-    struct baton_error *error)
+enum baton_err loader_load_policy(
+    const struct loader_options *options, struct policy **out, struct baton_error *error)
 {
-    enum baton_err err = policy_new(source, want->site, &want->limits, want->world, out, error);
-
-    if (err != BATON_OK) {
-        *out = NULL;
-    }
-    return err;
-}
-
-enum baton_err loader_policy(
-    const struct loader_want *want, struct policy **out, struct baton_error *error)
-{
-    struct loader_want reading = *want;
+    struct loader_options reading = *options;
     struct policy_source source = {
-        .file = want->file,
+        .file = options->file,
         .read = loader_read_module,
         .read_arg = &reading,
-        .add_globals = want->add_globals != NULL ? want->add_globals : loader_add_globals,
-        .checks = want->checks,
+        .add_globals = options->add_globals != NULL ? options->add_globals : loader_add_lua_globals,
+        .checks = options->checks,
     };
     char *text = NULL;
-    enum baton_err err = read_wanted(want, want->file, &text, &source.len, error);
+    enum baton_err err = read_trusted_file(options, options->file, &text, &source.len, error);
 
     *out = NULL;
     if (err != BATON_OK) {
         return err;
     }
     source.text = text;
-    err = loader_source(want, &source, out, error);
+    err = policy_new(&source, options->site, &options->limits, options->world, out, error);
     free(text);
     return err;
 }
 
-struct loader_want loader_want_group(
+struct loader_options loader_make_group_options(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site)
 {
-    struct loader_want want = {
+    struct loader_options options = {
         .file = group->policy_file,
         .lua_directory = config->lua_directory,
         .site = site,
         .limits = {group->memory_max, group->instructions_max},
         .world = world,
-        .acts = true,
+        .check_trust = true,
         .checks = true,
     };
 
-    memset(site, 0, sizeof *site);
-    config_site(config, group, site);
-    return want;
+    config_describe_group_for_policy(config, group, site);
+    return options;
 }
 
-enum baton_err loader_group(
+enum baton_err loader_load_group_policy(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site, struct policy **out, struct baton_error *error)
 {
-    struct loader_want want = loader_want_group(config, group, world, site);
+    struct loader_options options = loader_make_group_options(config, group, world, site);
 
-    return loader_policy(&want, out, error);
-}
-
-enum baton_err loader_watched_group(
-    const struct config *config, const struct config_group *group, struct world *world,
-    struct site *site, struct policy **out, struct baton_error *error)
-{
-    struct loader_want want = loader_want_group(config, group, world, site);
-
-    want.checks = group->ready_every_ms > 0;
-    return loader_policy(&want, out, error);
+    return loader_load_policy(&options, out, error);
 }

@@ -1,8 +1,8 @@
-/* Loading a policy from its file, with the modules of the Lua directory.
+/* Loads a policy from its file, with the modules of the Lua directory.
  *
- * The daemon, `batond --check` and `baton policy check` load through here, so that what
- * passes the check loads in the daemon. Blocks; for start, reload and checks only.
- */
+ * The daemon, `batond --check` and `baton policy check` all use this code, so a policy that
+ * passes the check also loads in the daemon. The functions block: use them only at start, reload
+ * or check. */
 #ifndef BATON_CHECK_LOADER_H
 #define BATON_CHECK_LOADER_H
 
@@ -10,60 +10,53 @@
 #include "engine/policy/policy.h"
 #include "engine/world.h"
 
-#define LOADER_FILE_MAX (1024 * 1024) /* bytes of a policy or module */
+#define LOADER_FILE_MAX (1024 * 1024) /* size limit of a policy or module, in bytes */
 
-struct loader_want {
+struct loader_options {
     const char *file;
-    const char *lua_directory; /* `require` looks there, then in its subfolders */
-    const struct site *site;   /* borrowed by the policy: must outlive it */
+    const char *lua_directory; /* `require` searches this directory, then its subdirectories */
+    const struct site *site;   /* group configuration; must outlive the policy */
     struct policy_limits limits;
     struct world *world;
-    bool acts;   /* who reads them acts by them: trust_path of trust.h */
-    bool checks; /* with the checks that every policy gets, see policy_source */
-    void (*add_globals)(struct lua_State *L); /* NULL: loader_add_globals */
+    bool check_trust; /* the policy will control real nodes: its files must pass
+                         trust_check_file_and_parent_dirs */
+    bool checks;      /* also load the standard readiness checks; see policy_source */
+    /* registers extra Lua globals; NULL: loader_add_lua_globals */
+    void (*add_globals)(struct lua_State *L);
 };
 
-/* For policy_source.add_globals: failover_settings. [-0, +0] MAY_THROW */
-void loader_add_globals(struct lua_State *L);
+/* Registers the Lua function failover_settings. [-0, +0] MAY_THROW */
+void loader_add_lua_globals(struct lua_State *L);
 
-/* Read the file and run it. A file that everybody may write (or with `acts` anybody but root and
- * us, as may no folder on the way to it), that is no regular file or
- * that is too large is refused: whoever writes a policy commands the nodes. Also checked
- * is what group_new would say to its rules. BATON_NOT_FOUND, BATON_INVALID, BATON_LIMIT,
- * BATON_IO; the error names the file, and the line where there is one. */
-enum baton_err loader_policy(
-    const struct loader_want *want, struct policy **out, struct baton_error *error);
+/* Reads and runs a policy file, and validates its rules as group_new would. Refuses a file that is
+ * not regular, too large or world-writable, because a policy runs commands on the nodes. With
+ * `check_trust`, the whole path must also pass trust_check_file_and_parent_dirs. Fails with
+ * BATON_NOT_FOUND, BATON_INVALID, BATON_LIMIT or BATON_IO; the message names the file and, if
+ * known, the line. */
+enum baton_err loader_load_policy(
+    const struct loader_options *options, struct policy **out, struct baton_error *error);
 
-/* The same from a text that was read before; the file of `want` only names it. Without
- * reading a file of its own: `source` reads the modules. */
-enum baton_err loader_source(
-    const struct loader_want *want, const struct policy_source *source, struct policy **out,
-    struct baton_error *error);
-
-/* What it reads with: a policy's file or a module's, checked as said above, and a module of
- * the folder that the `struct loader_want` at `arg` names. `*text` is freed with free(). */
-enum baton_err loader_read(const char *file, char **text, size_t *len, struct baton_error *error);
+/* loader_read_file reads a regular file that is neither too large nor world-writable.
+ * loader_read_module reads a module from the Lua directory of the `struct loader_options` at `arg`.
+ * The caller frees `*text` with free(). */
+enum baton_err loader_read_file(
+    const char *file, char **text, size_t *len, struct baton_error *error);
 enum baton_err loader_read_module(
     void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
     struct baton_error *error);
 
-/* The same as the configuration says it for one of its groups, with all checks. `site` is filled
- * in, and must outlive the policy, as `config` must. */
-enum baton_err loader_group(
+/* Loads the policy of a configured group, with all readiness checks. Fills in `site`. Both `site`
+ * and `config` must outlive the policy. */
+enum baton_err loader_load_group_policy(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site, struct policy **out, struct baton_error *error);
 
-/* What loader_group loads, for a caller who changes it before loader_policy. Fills in `site`. */
-struct loader_want loader_want_group(
+/* Returns the options of loader_load_group_policy, for a caller to adjust. Fills `site`. */
+struct loader_options loader_make_group_options(
     const struct config *config, const struct config_group *group, struct world *world,
     struct site *site);
 
-/* loader_group for batond, which makes no checks where the configuration wants none. */
-enum baton_err loader_watched_group(
-    const struct config *config, const struct config_group *group, struct world *world,
-    struct site *site, struct policy **out, struct baton_error *error);
-
-/* A world in which nothing happens: to load a policy and only look at it. */
-struct world *loader_world(void);
+/* Returns an I/O interface that does nothing, for loading a policy only to inspect it. */
+struct world *loader_stub_io_interface(void);
 
 #endif

@@ -1,27 +1,35 @@
 #include "check/policy_trial.h"
 
+#include "base/text.h"
 #include "check/loader.h"
-#include "check/move_trial.h"
 #include "check/readiness_facts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
-static void look_at_hooks(const struct rehearsal_setup *setup, struct policy_trial *out)
+#define PROBES_SETTLE_MS 30000
+#define CPU_MAX_S        2 /* CPU time limit of the planned move, so that it can't delay a reload */
+
+static void warn_about_missing_hooks(
+    const struct policy_trial_setup *setup, struct policy_trial *out)
 {
     char text[FACTS_HOOK_TEXT_MAX];
 
     if (setup->hooks_directory != NULL &&
-        readiness_facts_hook_is_simulated(setup->hooks_directory, out->policy, text, sizeof text)) {
-        setup->found(setup->arg, policy_file(out->policy), policy_line(out->policy), text);
+        readiness_is_required_hook_missing(
+            setup->hooks_directory, out->policy, text, sizeof text)) {
+        setup->found(
+            setup->arg, policy_file(out->policy), policy_get_definition_line(out->policy), text);
         out->warnings++;
     }
 }
 
-/* A group that is on hold before anything strikes is on hold in every run: they say nothing of the
- * policy. It may be a good one whose questions the simulated world can't answer. */
-static void leave_untested(const struct rehearsal_setup *setup, struct policy_trial *out)
+/* Turns the explorer's result into a warning if the group is blocked even without faults. Such runs
+ * prove nothing: the policy may be correct, but use commands that the simulator can't answer. */
+static void warn_if_group_always_blocked(
+    const struct policy_trial_setup *setup, struct policy_trial *out)
 {
     char text[GROUP_TEXT_MAX * 2];
 
@@ -29,94 +37,201 @@ static void leave_untested(const struct rehearsal_setup *setup, struct policy_tr
         return;
     }
     snprintf(
-        text, sizeof text, "it is not explored, as the simulated group is %s",
+        text, sizeof text, "the policy was not explored (tested with faults), because %s",
         out->result.failure.text);
-    setup->found(setup->arg, policy_file(out->policy), policy_line(out->policy), text);
+    setup->found(
+        setup->arg, policy_file(out->policy), policy_get_definition_line(out->policy), text);
     out->warnings++;
     out->explored = false;
     explore_result_fini(&out->result);
 }
 
-/* That no move works says more than what the explorer has found. */
-static void try_move(const struct run_setup *run, struct policy_trial *out)
+static int find_least_preferred_node(const struct site *site)
+{
+    int node = 0;
+
+    for (int i = 1; i < site->n_nodes; i++) {
+        node = site->node[i].priority >= site->node[node].priority ? i : node;
+    }
+    return node;
+}
+
+static bool is_simulated_node_active(const struct run *run, int node)
+{
+    const struct controller *controller = run_find_first_live_controller(run);
+
+    return controller != NULL && controller_group(controller)->node[node].state == FSM_ACTIVE;
+}
+
+/* Runs the simulation until `end_ms`. Returns false if `node` becomes active, or if the run fails
+ * or exceeds the CPU time limit. */
+static bool simulate_while_node_inactive(struct run *run, int node, int64_t end_ms)
+{
+    clock_t limit = clock() + CPU_MAX_S * CLOCKS_PER_SEC;
+    struct baton_error error;
+    bool more = true;
+
+    while (more) {
+        if (run_step(run, end_ms, &more, &error) != BATON_OK ||
+            is_simulated_node_active(run, node) || clock() > limit) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const char *find_failed_move_step(const struct run *run)
+{
+    const struct run_entry *entry;
+    int count = run_get_timeline_entries(run, &entry);
+
+    for (int i = 0; i < count; i++) {
+        if (entry[i].kind == RUN_STEP && !entry[i].begins && entry[i].outcome == GROUP_FAIL) {
+            return entry[i].text;
+        }
+    }
+    return NULL;
+}
+
+/* Simulates one planned move without any fault. The explorer accepts a move that fails safely and
+ * returns to the original node, so it can't detect a policy with which every move fails.
+ *
+ * Returns true if the move starts a resource too early, or if a step fails and the target never
+ * becomes active. `failure` then has the reason, and a scenario that the caller frees. */
+static bool simulated_planned_move_fails(
+    const struct run_setup *setup, const struct policy_table *table,
+    struct explore_failure *failure)
+{
+    int target = find_least_preferred_node(setup->site);
+    const char *name = setup->site->node[target].name, *step = NULL;
+    long long begin_s = (2 * table->rules.settle_ms + PROBES_SETTLE_MS) / 1000;
+    long long end_s = begin_s + policy_max_move_duration_ms(table) / 1000;
+    struct run_setup trial = *setup;
+    struct scenario *scenario = NULL;
+    struct run *run = NULL;
+    struct baton_error error;
+    char text[512];
+    bool unsafe;
+
+    /* Force the move, because a policy's custom probe may never pass in the simulator. */
+    snprintf(
+        text, sizeof text,
+        "return scenario \"a planned move\" {\n"
+        "    at(%lld, failover { to = \"%s\", force = true, reason = \"a trial\" }),\n"
+        "    expect.active(\"%s\", { by = %lld }),\n"
+        "}\n",
+        begin_s, name, name, end_s);
+    if (scenario_read("move.lua", text, strlen(text), setup->site, &scenario, &error) != BATON_OK) {
+        return false;
+    }
+    trial.scenario = scenario;
+    trial.seed = 1;
+    if (run_new(&trial, &run, &error) == BATON_OK &&
+        simulate_while_node_inactive(run, target, end_s * 1000)) {
+        step = find_failed_move_step(run);
+    }
+    unsafe = run != NULL && run_get_simulator(run)->unsafe.at_ms >= 0;
+    if (unsafe) {
+        *failure = (struct explore_failure){.kind = EXPLORE_UNSAFE_START, .scenario = strdup(text)};
+        snprintf(failure->text, sizeof failure->text, "%s", run_get_simulator(run)->unsafe.text);
+    } else if (step != NULL) {
+        *failure = (struct explore_failure){.kind = EXPLORE_FAILED_MOVE, .scenario = strdup(text)};
+        snprintf(
+            failure->text, sizeof failure->text,
+            "the service can never move: a move to %s fails without any fault: %s", name, step);
+    }
+    run_free(run);
+    scenario_free(scenario);
+    return unsafe || step != NULL;
+}
+
+/* Simulates a planned move. If it fails, that is reported instead of any fault-injection result. */
+static void simulate_planned_move_and_record(const struct run_setup *run, struct policy_trial *out)
 {
     struct explore_failure failure;
 
-    if (out->explored && out->result.endless[0] == '\0' &&
-        move_trial_fails(run, policy_table(out->policy), &failure)) {
+    if (out->explored && out->result.livelock[0] == '\0' &&
+        simulated_planned_move_fails(run, policy_table(out->policy), &failure)) {
         free(out->result.failure.scenario);
         out->result.failure = failure;
         out->result.failed = true;
     }
 }
 
-enum baton_err policy_trial_run(
-    const struct rehearsal_setup *setup, struct policy_trial *out, struct baton_error *error)
+enum baton_err policy_trial_lint_and_simulate(
+    const struct policy_trial_setup *setup, struct policy_trial *out, struct baton_error *error)
 {
-    struct explore_setup how = {
+    struct explore_setup exploration = {
         .faults = setup->faults > 0 ? setup->faults : 1,
         .jobs = setup->jobs,
-        .time_ms = setup->time_ms > 0 ? setup->time_ms : REHEARSE_TIME_MS,
+        .time_ms = setup->time_ms > 0 ? setup->time_ms : POLICY_TRIAL_TIME_MS,
         .progress = setup->progress,
         .progress_arg = setup->arg,
     };
     enum baton_err err;
 
     memset(out, 0, sizeof *out);
-    out->faults = how.faults;
-    err = simulation_open_policy(
-        setup->file, setup->lua_directory, setup->limits, setup->site, &out->stage, error);
+    out->faults = exploration.faults;
+    err = simulation_load_from_policy_file(
+        setup->file, setup->lua_directory, setup->limits, setup->site, &out->simulation, error);
     if (err != BATON_OK) {
         return err;
     }
-    simulation_among(out->stage, setup->peers);
-    out->stage->store = setup->store;
-    simulation_setup(out->stage, &how.run);
-    err = how.run.load(
-        how.run.load_arg, loader_world(), NULL, &out->stage->site, &out->policy, error);
+    simulation_enable_peer_mode(out->simulation, setup->peers);
+    out->simulation->store = setup->store;
+    simulation_fill_run_setup(out->simulation, &exploration.run);
+    err = exploration.run.load(
+        exploration.run.load_arg, loader_stub_io_interface(), NULL, &out->simulation->site,
+        &out->policy, error);
     if (err != BATON_OK) {
         return err;
     }
-    out->warnings = lint_policy(out->policy, out->stage->policy_text, setup->found, setup->arg);
-    look_at_hooks(setup, out);
-    err = explore(&how, &out->result, error);
+    out->warnings =
+        lint_policy(out->policy, out->simulation->policy_text, setup->found, setup->arg);
+    warn_about_missing_hooks(setup, out);
+    err = explore(&exploration, &out->result, error);
     out->explored = err == BATON_OK;
-    leave_untested(setup, out);
-    try_move(&how.run, out);
+    warn_if_group_always_blocked(setup, out);
+    simulate_planned_move_and_record(&exploration.run, out);
     return err;
 }
 
-void policy_trial_fini(struct policy_trial *rehearsal)
+void policy_trial_fini(struct policy_trial *trial)
 {
-    if (rehearsal->explored) {
-        explore_result_fini(&rehearsal->result);
+    if (trial->explored) {
+        explore_result_fini(&trial->result);
     }
-    policy_free(rehearsal->policy);
-    simulation_close(rehearsal->stage);
+    policy_free(trial->policy);
+    simulation_free(trial->simulation);
 }
 
-enum baton_err policy_trial_verdict(const struct policy_trial *rehearsal, struct baton_error *error)
+enum baton_err policy_trial_get_failure_error(
+    const struct policy_trial *trial, struct baton_error *error)
 {
-    const struct policy *policy = rehearsal->policy;
+    const struct policy *policy = trial->policy;
 
-    if (!rehearsal->explored || !rehearsal->result.failed) {
+    if (!trial->explored || !trial->result.failed) {
         return BATON_OK;
     }
     return baton_fail(
-        error, BATON_INVALID, "%s:%d: exploration: %s", policy_file(policy), policy_line(policy),
-        rehearsal->result.failure.text);
+        error, BATON_INVALID, "%s:%d: exploration: %s", policy_file(policy),
+        policy_get_definition_line(policy), trial->result.failure.text);
 }
 
-static void say_runs(const struct policy_trial *rehearsal, char *text, size_t size)
+void policy_trial_format_summary(const struct policy_trial *trial, char *text, size_t size)
 {
-    const struct explore_result *result = &rehearsal->result;
+    const struct explore_result *result = &trial->result;
     char what[64] = "single faults";
 
-    if (rehearsal->faults > 1) {
-        snprintf(what, sizeof what, "faults, up to %d at once,", rehearsal->faults);
+    if (!trial->explored) {
+        snprintf(text, size, "not explored");
+        return;
+    }
+    if (trial->faults > 1) {
+        snprintf(what, sizeof what, "faults, up to %d at once,", trial->faults);
     }
     snprintf(
-        text, size, "%lld runs in %lld.%lld s: %s%s at each decision%s",
+        text, size, "%lld simulation runs in %lld.%lld s: %s%s at each decision%s%s%s",
         (long long)result->done.runs, (long long)(result->took_ms / 1000),
         (long long)(result->took_ms % 1000 / 100),
         result->failed     ? ""
@@ -125,80 +240,62 @@ static void say_runs(const struct policy_trial *rehearsal, char *text, size_t si
         what,
         result->failed     ? ", until one failed"
         : result->complete ? ""
-                           : "; not all of them in this time");
+                           : "; the time limit ended the exploration",
+        result->livelock[0] != '\0' ? "; the group never settles: " : "", result->livelock);
 }
 
-void policy_trial_format(const struct policy_trial *rehearsal, char *text, size_t size)
+/* ---- Digest of a policy and its site --------------------------------------------------- */
+
+static uint64_t hash_string(uint64_t hash, const char *text)
 {
-    const char *endless = rehearsal->result.endless;
-    size_t used;
-
-    if (!rehearsal->explored) {
-        snprintf(text, size, "not explored");
-        return;
-    }
-    say_runs(rehearsal, text, size);
-    used = strlen(text);
-    if (endless[0] != '\0') {
-        snprintf(text + used, size - used, "; the group never settles: %s", endless);
-    }
+    return (text_hash(hash, text) ^ (text == NULL ? 2u : 1u)) * 0x100000001b3u;
 }
 
-/* ---- What was rehearsed ---------------------------------------------------------------- */
-
-static uint64_t add_text(uint64_t hash, const char *text)
-{
-    for (; text != NULL && *text != '\0'; text++) { /* FNV-1a */
-        hash = (hash ^ (unsigned char)*text) * 0x100000001b3u;
-    }
-    return (hash ^ (text == NULL ? 2u : 1u)) * 0x100000001b3u;
-}
-
-static uint64_t add_pairs(uint64_t hash, const struct world_pair *pair, int count)
+static uint64_t hash_name_value_pairs(uint64_t hash, const struct world_pair *pair, int count)
 {
     for (int i = 0; i < count; i++) {
-        hash = add_text(add_text(hash, pair[i].name), pair[i].value);
+        hash = hash_string(hash_string(hash, pair[i].name), pair[i].value);
     }
-    return add_text(hash, NULL);
+    return hash_string(hash, NULL);
 }
 
-static uint64_t add_elements(uint64_t hash, const struct site_element *element, int count)
+static uint64_t hash_config_elements(uint64_t hash, const struct site_element *element, int count)
 {
     for (int i = 0; i < count; i++) {
-        hash = add_text(hash, element[i].tag);
-        hash = add_pairs(hash, element[i].attribute, element[i].n_attributes);
-        hash = add_pairs(hash, element[i].setting, element[i].n_settings);
+        hash = hash_string(hash, element[i].tag);
+        hash = hash_name_value_pairs(hash, element[i].attribute, element[i].n_attributes);
+        hash = hash_name_value_pairs(hash, element[i].setting, element[i].n_settings);
     }
     return hash;
 }
 
-uint64_t policy_trial_digest(const struct policy *policy, const struct site *site)
+uint64_t hash_policy_and_config(const struct policy *policy, const struct site *site)
 {
     uint64_t hash = policy_digest(policy);
     int i;
 
-    hash = add_text(hash, site->group);
-    hash = add_text(hash, site->floating);
-    hash = add_text(hash, site->interface);
+    hash = hash_string(hash, site->group);
+    hash = hash_string(hash, site->floating);
+    hash = hash_string(hash, site->interface);
     for (i = 0; i < site->n_further; i++) {
-        hash = add_text(add_text(hash, site->further[i].ip), site->further[i].interface);
+        hash = hash_string(hash_string(hash, site->further[i].ip), site->further[i].interface);
     }
-    hash = add_text(hash, site->share);
-    hash = add_text(hash, site->gateway) + site->ask;
+    hash = hash_string(hash, site->share);
+    hash = hash_string(hash, site->gateway) + site->ask;
     for (i = 0; i < site->n_ping_hosts; i++) {
-        hash = add_text(hash, site->ping_host[i]);
+        hash = hash_string(hash, site->ping_host[i]);
     }
     for (i = 0; i < site->n_nodes; i++) {
-        hash = add_text(hash, site->node[i].name);
-        hash = add_text(hash, site->node[i].address);
-        hash = add_text(hash, site->node[i].transport) + (uint64_t)site->node[i].priority;
+        hash = hash_string(hash, site->node[i].name);
+        hash = hash_string(hash, site->node[i].address);
+        hash = hash_string(hash, site->node[i].transport) + (uint64_t)site->node[i].priority;
     }
-    hash = add_elements(hash, site->resource, site->n_resources);
-    hash = add_elements(hash, site->requirement, site->n_requirements);
-    hash = add_elements(hash, site->fence, site->n_fences);
-    hash = add_pairs(hash, site->param, site->n_params);
+    hash = hash_config_elements(hash, site->resource, site->n_resources);
+    hash = hash_config_elements(hash, site->requirement, site->n_requirements);
+    hash = hash_config_elements(hash, site->fence, site->n_fences);
+    hash = hash_name_value_pairs(hash, site->param, site->n_params);
     for (i = 0; i < site->n_secrets; i++) {
-        hash = add_text(hash, site->secret[i]);
+        hash = hash_string(hash, site->secret[i]);
     }
     return hash;
 }

@@ -1,8 +1,7 @@
-/* The rehearsal of a policy: lint and a short exploration, before anybody trusts it.
+/* A policy trial lints a policy and explores it briefly in the simulator, before it is used.
  *
- * `baton policy check`, `batond --check` and with it every reload go through here, so all say
- * the same. Forks and blocks, for as long as it is given; never in the daemon's own loop.
- */
+ * `baton policy check`, `batond --check` and therefore every reload use this code, so they agree. A
+ * trial forks, and blocks up to its time limit: never run one in the daemon's event loop. */
 #ifndef BATON_CHECK_POLICY_TRIAL_H
 #define BATON_CHECK_POLICY_TRIAL_H
 
@@ -10,50 +9,50 @@
 #include "engine/policy/lint/lint.h"
 #include "sim/explore/explore.h"
 
-#define REHEARSE_TIME_MS 60000 /* for one group, where nobody says another time */
+#define POLICY_TRIAL_TIME_MS 60000 /* default time limit for simulating one group's policy */
 
-struct rehearsal_setup {
+struct policy_trial_setup {
     const char *file, *lua_directory;
     const struct policy_limits *limits;
     const struct site *site;
-    const char *hooks_directory;      /* NULL: there is no configuration */
-    const struct config_peers *peers; /* NULL: one controller acts on all nodes */
-    struct run_store store;           /* with `peers`: where the members of etcd run */
-    int faults;                       /* at once; 0: 1 */
-    int64_t time_ms;                  /* 0: REHEARSE_TIME_MS */
-    int jobs;                         /* 0: as many as there are cores */
+    const char *hooks_directory;      /* NULL if the policy is checked without a configuration */
+    const struct config_peers *peers; /* NULL: one controller manages all nodes */
+    struct run_store store;           /* peer mode: placement of the etcd members */
+    int faults;                       /* maximum simultaneous faults; 0 means 1 */
+    int64_t time_ms;                  /* time limit; 0: POLICY_TRIAL_TIME_MS */
+    int jobs;                         /* parallel processes; 0: one per CPU core */
     lint_found_fn *found;
-    void (*progress)(void *arg, const struct explore_progress *progress); /* may be NULL */
-    void *arg;                                                            /* of both */
+    void (*progress)(void *arg, const struct explore_progress *progress); /* optional callback */
+    void *arg; /* passed to the warning and progress callbacks */
 };
 
 struct policy_trial {
-    struct simulation *stage;
-    struct policy *policy; /* to be looked at, not to be run: see lint.h. NULL: it does not load */
-    int warnings;          /* of lint, of its fence, or that it can't be explored */
+    struct simulation *simulation;
+    struct policy *policy; /* for inspection only (see lint.h); NULL if loading failed */
+    int warnings;          /* number of lint, missing-hook and skipped-simulation warnings */
     int faults;
     bool explored;
-    struct explore_result result; /* where it was explored */
+    struct explore_result result; /* fault simulation result; valid if `explored` */
 };
 
-/* Load, lint and explore it; all are given the same text, read once. A policy whose
- * status the simulated world can't answer is not explored. That is a warning. BATON_OK says that it
- * was rehearsed, not that it went well; else what loader_policy or explore say. `policy_trial_fini`
- * in any case. */
-enum baton_err policy_trial_run(
-    const struct rehearsal_setup *setup, struct policy_trial *out, struct baton_error *error);
-void policy_trial_fini(struct policy_trial *rehearsal);
+/* Loads, lints and explores a policy, reading its file only once. If the simulator can't answer the
+ * policy's status checks, the exploration is skipped with a warning. BATON_OK means that the trial
+ * ran, not that the policy passed; see policy_trial_get_failure_error. Always call
+ * policy_trial_fini afterwards. */
+enum baton_err policy_trial_lint_and_simulate(
+    const struct policy_trial_setup *setup, struct policy_trial *out, struct baton_error *error);
+void policy_trial_fini(struct policy_trial *trial);
 
-/* BATON_OK where nothing was found. Else BATON_INVALID: "file:line: " and what went wrong. */
-enum baton_err policy_trial_verdict(
-    const struct policy_trial *rehearsal, struct baton_error *error);
+/* Returns BATON_OK if the policy passed its simulation, else BATON_INVALID and "file:line: why". */
+enum baton_err policy_trial_get_failure_error(
+    const struct policy_trial *trial, struct baton_error *error);
 
-/* What was tried, in a sentence: "412 runs in 2.1 s: all single faults …". It takes up to
- * REHEARSAL_TEXT_MAX. */
-#define REHEARSAL_TEXT_MAX (GROUP_TEXT_MAX + 256)
-void policy_trial_format(const struct policy_trial *rehearsal, char *text, size_t size);
+/* policy_trial_format_summary writes a summary such as "412 runs in 2.1 s: all single faults …", of
+ * at most POLICY_TRIAL_TEXT_MAX bytes. */
+#define POLICY_TRIAL_TEXT_MAX (GROUP_TEXT_MAX + 256)
+void policy_trial_format_summary(const struct policy_trial *trial, char *text, size_t size);
 
-/* A number for a policy and the site it was loaded for: equal where both were the same. */
-uint64_t policy_trial_digest(const struct policy *policy, const struct site *site);
+/* Returns a hash of a policy and its group's configuration, to detect a change of either. */
+uint64_t hash_policy_and_config(const struct policy *policy, const struct site *site);
 
 #endif

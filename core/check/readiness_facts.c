@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- A server that is out of reach -------------------------------------------------------- */
+/* ---- Fencing of an unreachable server ----------------------------------------------------- */
 
-/* Programs in HOOKS/EVENT.d that would be run. */
+/* Returns the number of enabled, runnable programs in HOOKS/EVENT.d. */
 static int count_hooks(const char *hooks_directory, const char *event)
 {
     char path[4096];
@@ -28,35 +28,36 @@ static int count_hooks(const char *hooks_directory, const char *event)
     return count;
 }
 
-static bool is_hook(const struct group_action_rules *level)
+static bool is_hook_fence(const struct group_action_rules *level)
 {
     return strcmp(level->name, "hook fence") == 0;
 }
 
-/* The first level that can end the writes of a silent server; -1 if there is none. */
-static int find_fence(const char *hooks_directory, const struct group_rules *rules)
+/* Returns the first fence level that can stop an unreachable server's writes; -1 if none can. */
+static int find_fence_that_stops_writes(
+    const char *hooks_directory, const struct group_rules *rules)
 {
     for (int i = 0; i < rules->n_fences; i++) {
         if (!rules->fence[i].clients_only &&
-            (!is_hook(&rules->fence[i]) || count_hooks(hooks_directory, "fence") > 0)) {
+            (!is_hook_fence(&rules->fence[i]) || count_hooks(hooks_directory, "fence") > 0)) {
             return i;
         }
     }
     return -1;
 }
 
-/* Is the hook the only such level, and has it no program? */
-static bool lacks_fence(const char *hooks_directory, const struct group_rules *rules)
+/* Returns true if the fence hook has no program and no other level can stop a server's writes. */
+static bool lacks_fence_hook(const char *hooks_directory, const struct group_rules *rules)
 {
     for (int i = 0; i < rules->n_fences; i++) {
-        if (is_hook(&rules->fence[i])) {
-            return find_fence(hooks_directory, rules) < 0;
+        if (is_hook_fence(&rules->fence[i])) {
+            return find_fence_that_stops_writes(hooks_directory, rules) < 0;
         }
     }
     return false;
 }
 
-bool readiness_facts_hook_is_simulated(
+bool readiness_is_required_hook_missing(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size)
 {
     const struct group_rules *rules = &policy_table(policy)->rules;
@@ -74,158 +75,169 @@ bool readiness_facts_hook_is_simulated(
             return true;
         }
     }
-    if (!lacks_fence(hooks_directory, rules)) {
+    if (!lacks_fence_hook(hooks_directory, rules)) {
         return false;
     }
     snprintf(
         text, size,
-        "no program can be run in %.150s/fence.d: the fence "
-        "would fail; put a program there that switches the server off, or remove the <fence>; see "
-        "baton-hooks(7)",
+        "no program can be run in %.150s/fence.d: the fence would fail; put a program there that "
+        "switches the server off, or remove the <fence>; see baton-hooks(7)",
         hooks_directory);
     return true;
 }
 
-static void check_reset(
-    const struct config *config, const char *stop_list, struct readiness_word *word)
+static void check_watchdog_configuration(
+    const struct config *config, const char *stop_list, struct readiness_fact_result *result)
 {
-    bool has_disk = stop_list_has(stop_list, "disk");
+    bool has_disk = stop_list_has_header_key(stop_list, "disk");
 
-    if (config->peers->watchdog != NULL && !kernel_is_own()) {
-        word->outcome = GROUP_FAIL;
-        snprintf(word->detail, sizeof word->detail, "the watchdog is refused: " KERNEL_SHARED_TEXT);
+    if (config->peers->watchdog != NULL && !kernel_in_initial_namespaces()) {
+        result->outcome = GROUP_FAIL;
         snprintf(
-            word->advice, sizeof word->advice,
+            result->detail, sizeof result->detail,
+            "the watchdog can't be used: " KERNEL_SHARED_TEXT);
+        snprintf(
+            result->advice, sizeof result->advice,
             "remove watchdog= from <guardian>, or use a machine with its own kernel");
-    } else if (config->peers->watchdog == NULL && (has_disk || stop_list_has(stop_list, "share"))) {
-        word->outcome = GROUP_FAIL;
+    } else if (
+        config->peers->watchdog == NULL &&
+        (has_disk || stop_list_has_header_key(stop_list, "share"))) {
+        result->outcome = GROUP_FAIL;
         snprintf(
-            word->detail, sizeof word->detail,
-            "no watchdog resets a server that can't stop the service, so two could write to the %s",
+            result->detail, sizeof result->detail,
+            "no watchdog resets a server that can't stop the service, so two servers could write "
+            "to the %s",
             has_disk ? "disk" : "share");
         snprintf(
-            word->advice, sizeof word->advice,
+            result->advice, sizeof result->advice,
             "add <guardian watchdog=\"/dev/watchdog\" watchdog-timeout=\"2s\"/> to <peers>; "
             "without such a device: modprobe softdog; see baton-peers(7)");
     } else {
         snprintf(
-            word->detail, sizeof word->detail,
-            "it stops the service before its lease ends, and the next server takes the baton");
+            result->detail, sizeof result->detail,
+            "an unreachable server stops the service before its lease ends, then another takes "
+            "over");
     }
 }
 
-void readiness_facts_fence(
-    const struct config *config, const struct policy *policy, struct readiness_word *word)
+void readiness_check_fencing_configured(
+    const struct config *config, const struct policy *policy, struct readiness_fact_result *result)
 {
     const char *hooks_directory = config->hooks_directory;
     const struct group_rules *rules = &policy_table(policy)->rules;
-    int level = find_fence(hooks_directory, rules);
+    int level = find_fence_that_stops_writes(hooks_directory, rules);
 
-    word->outcome = GROUP_OK;
+    result->outcome = GROUP_OK;
     if (config->peers != NULL) {
-        check_reset(config, policy_table(policy)->stop_list, word);
+        check_watchdog_configuration(config, policy_table(policy)->stop_list, result);
         return;
     }
     if (rules->n_fences == 0) {
         snprintf(
-            word->detail, sizeof word->detail,
-            "hold: nothing moves until you confirm that it is off (baton confirm-stopped)");
+            result->detail, sizeof result->detail,
+            "no fence: a failover waits until you confirm that the server is off (baton "
+            "confirm-stopped)");
         return;
     }
-    if (lacks_fence(hooks_directory, rules)) {
-        word->outcome = GROUP_FAIL;
+    if (lacks_fence_hook(hooks_directory, rules)) {
+        result->outcome = GROUP_FAIL;
         snprintf(
-            word->detail, sizeof word->detail,
-            "fence: but no program can be run in %.150s/fence.d; see `baton hooks`",
+            result->detail, sizeof result->detail,
+            "the fence would fail: no program can be run in %.150s/fence.d; see `baton hooks`",
             hooks_directory);
         snprintf(
-            word->advice, sizeof word->advice,
+            result->advice, sizeof result->advice,
             "put a program that switches the server off into %.150s/fence.d, or remove the "
             "<fence>; see baton-hooks(7)",
             hooks_directory);
         return;
     }
     if (level < 0) {
-        word->outcome = GROUP_FAIL;
+        result->outcome = GROUP_FAIL;
         snprintf(
-            word->detail, sizeof word->detail,
-            "nothing moves: \"%s\" only takes the clients away, and a silent server may still "
-            "write",
+            result->detail, sizeof result->detail,
+            "no automatic failover: \"%s\" only redirects the clients, and an unreachable server "
+            "may still write",
             rules->fence[0].name);
         snprintf(
-            word->advice, sizeof word->advice, "add a <fence> to the group; see baton-fencing(7)");
+            result->advice, sizeof result->advice,
+            "add a <fence> to the group; see baton-fencing(7)");
         return;
     }
     snprintf(
-        word->detail, sizeof word->detail, "fence, then the service moves: %s%s",
+        result->detail, sizeof result->detail, "the server is fenced, then the service moves: %s%s",
         rules->fence[level].name, level + 1 < rules->n_fences ? ", …" : "");
 }
 
-/* ---- Was it explored? ---------------------------------------------------------------------- */
+/* ---- The last exploration of the policy ---------------------------------------------------- */
 
-static void say_explored(
-    const struct explored *explored, bool same, int64_t read_ms, struct readiness_word *word)
+static void report_last_explore_result(
+    const struct explored *explored, bool same, int64_t read_ms,
+    struct readiness_fact_result *result)
 {
     char date[DATE_SIZE];
 
-    date_text(explored->wall_ms, false, date);
+    date_format(explored->wall_ms, false, date);
     date[strlen("2026-12-31")] = '\0';
     if (!same && explored->wall_ms > read_ms) {
-        word->outcome = GROUP_FAIL;
+        result->outcome = GROUP_FAIL;
         snprintf(
-            word->detail, sizeof word->detail,
-            "what was explored on %s is not what batond runs: baton reload reads it anew", date);
+            result->detail, sizeof result->detail,
+            "batond runs an older policy or group than baton explore tested on %s: run baton "
+            "reload",
+            date);
     } else if (!same) {
-        word->outcome = GROUP_FAIL;
+        result->outcome = GROUP_FAIL;
         snprintf(
-            word->detail, sizeof word->detail,
-            "policy or group have changed since they were explored on %s", date);
+            result->detail, sizeof result->detail,
+            "the policy or the group has changed since baton explore last ran, on %s", date);
     } else if (explored->failed) {
-        word->outcome = GROUP_FAIL;
+        result->outcome = GROUP_FAIL;
         snprintf(
-            word->detail, sizeof word->detail, "explored on %s, and it failed: %.180s", date,
+            result->detail, sizeof result->detail, "the exploration on %s failed: %.180s", date,
             explored->text);
     } else {
-        word->outcome = GROUP_OK;
+        result->outcome = GROUP_OK;
         snprintf(
-            word->detail, sizeof word->detail, "on %s, %lld runs, up to %d fault%s at once%s", date,
+            result->detail, sizeof result->detail,
+            "simulation dated %s: %lld runs, up to %d fault%s at once%s", date,
             (long long)explored->runs, explored->faults, explored->faults == 1 ? "" : "s",
             explored->complete ? "" : ", incomplete");
     }
 }
 
-/* `baton explore` is none of the nodes: among peers each is another one's to it. */
-static struct site as_explored(const struct site *site)
+/* Returns the group's configuration as `baton explore` sees it: peers use the transport "peer". */
+static struct site make_group_config_for_explorer(const struct site *site)
 {
-    struct site seen = *site;
+    struct site copy = *site;
     int i;
 
-    for (i = 0; site->self != NULL && i < seen.n_nodes; i++) {
-        seen.node[i].transport = "peer";
+    for (i = 0; site->self != NULL && i < copy.n_nodes; i++) {
+        copy.node[i].transport = "peer";
     }
-    return seen;
+    return copy;
 }
 
-void readiness_facts_explored(
+void readiness_check_policy_explored(
     const char *state_directory, const char *config_file, const struct policy *policy,
-    const struct site *site, int64_t read_ms, struct readiness_word *word)
+    const struct site *site, int64_t read_ms, struct readiness_fact_result *result)
 {
-    struct site seen = as_explored(site);
+    struct site copy = make_group_config_for_explorer(site);
     struct baton_error error = {0};
     struct explored explored;
     enum baton_err err = last_exploration_read(state_directory, site->group, &explored, &error);
 
-    word->outcome = GROUP_UNKNOWN;
+    result->outcome = GROUP_UNKNOWN;
     if (err == BATON_NOT_FOUND) {
-        snprintf(word->detail, sizeof word->detail, "never explored; run baton explore");
+        snprintf(result->detail, sizeof result->detail, "never explored; run baton explore");
     } else if (err != BATON_OK) {
-        snprintf(word->detail, sizeof word->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
+        snprintf(result->detail, sizeof result->detail, "%.*s", GROUP_TEXT_MAX - 1, error.text);
     } else {
-        say_explored(
-            &explored, explored.digest == policy_trial_digest(policy, &seen), read_ms, word);
+        report_last_explore_result(
+            &explored, explored.digest == hash_policy_and_config(policy, &copy), read_ms, result);
     }
     snprintf(
-        word->advice, sizeof word->advice,
-        "baton explore %s --group %s, as a user that may write %s", config_file, site->group,
+        result->advice, sizeof result->advice,
+        "run baton explore %s --group %s, as a user that may write to %s", config_file, site->group,
         state_directory);
 }

@@ -1,5 +1,5 @@
-/* What no node can say of a group, for `baton preflight` and the daemon's readiness. Blocks, but
- * reads small files only. */
+/* Readiness checks that concern a whole group and run on no node, for `baton preflight` and the
+ * daemon. The functions block, but read only small files. */
 #ifndef BATON_CHECK_READINESS_FACTS_H
 #define BATON_CHECK_READINESS_FACTS_H
 
@@ -7,21 +7,22 @@
 #include "engine/controller/readiness.h"
 #include "engine/policy/policy.h"
 
-/* READINESS_FENCE: is there something that fences, where the policy wants that? Among peers, a
- * group with a disk or a share needs the watchdog. */
-void readiness_facts_fence(
-    const struct config *config, const struct policy *policy, struct readiness_word *word);
-
-/* True if a start or the fence needs hooks and none can be run; `text` is the warning then. */
 #define FACTS_HOOK_TEXT_MAX 512
-bool readiness_facts_hook_is_simulated(
+
+/* Checks that the configured fence can work (READINESS_FENCE). In peer mode, checks that a group
+ * with a disk or a share has a watchdog. */
+void readiness_check_fencing_configured(
+    const struct config *config, const struct policy *policy, struct readiness_fact_result *result);
+
+/* Returns true, with a warning in `text`, if starting or fencing needs a hook without a program. */
+bool readiness_is_required_hook_missing(
     const char *hooks_directory, const struct policy *policy, char *text, size_t size);
 
-/* READINESS_EXPLORED, of a policy and its site, by what last_exploration.h keeps. `config_file` is
- * for the advice; `read_ms` is when both were read, by the wall clock: what was explored later may
- * be newer. */
-void readiness_facts_explored(
+/* Checks that the current policy and configuration passed `baton explore` (READINESS_EXPLORED).
+ * `config_file` is only used in the advice. `read_ms` is the wall time at which both were loaded; a
+ * later exploration may have used newer files. */
+void readiness_check_policy_explored(
     const char *state_directory, const char *config_file, const struct policy *policy,
-    const struct site *site, int64_t read_ms, struct readiness_word *word);
+    const struct site *site, int64_t read_ms, struct readiness_fact_result *result);
 
 #endif

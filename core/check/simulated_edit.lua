@@ -1,15 +1,15 @@
--- An edited configuration in the simulator, for any policy: all resources but the addresses get other commands, and
--- after a rename other names too. This runs before the policy's file; see core/sim/scenario/edit.c.
+-- Simulates an edited configuration for any policy: all resources except addresses get different commands, and after a
+-- rename also different names. This chunk runs before the policy's file; see core/sim/scenario/edit.c.
 local edits, renames = ...
 
 local resource_list = require "resource_list"
 local new = resource_list.new
 
-local function edit(r)
+local function alter_resource_name_and_commands(r)
     r.name = renames > 0 and ("%s-%d"):format(r.name:sub(1, 56), renames) or r.name
-    r.thing = ("%s#%d"):format(r.thing, edits)
+    r.sim_name = ("%s#%d"):format(r.sim_name, edits)
     for _, verb in ipairs { "start", "kill", "stop" } do
-        r[verb].effect = r.thing .. "." .. verb
+        r[verb].effect = r.sim_name .. "." .. verb
     end
     r.stop.command = { table.unpack(r.stop.command) }
     table.insert(r.stop.command, "edit-" .. edits)
@@ -23,7 +23,7 @@ function resource_list.new(...)
             is_data = is_data and type(r[verb]) == "table" and r[verb].command
         end
         if is_data then
-            edit(r)
+            alter_resource_name_and_commands(r)
         end
     end
     return list

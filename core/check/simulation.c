@@ -1,5 +1,5 @@
-/* A group put on stage. Files are read once, into memory of libc's: the pure parts' memory may
- * be taken back to an earlier moment, what was read must not go with it. */
+/* Prepares a group for the simulator. Files are cached with malloc, outside the simulator's heap,
+ * so that restoring a snapshot of that heap does not discard them. */
 #include "check/simulation.h"
 #include "base/embed.h"
 #include "check/etcd_placement.h"
@@ -14,63 +14,49 @@
 
 EMBED_TEXT(simulated_edit, BATON_SIMULATED_EDIT);
 
-struct stage_module {
-    struct stage_module *next;
-    char *name, *text;
+struct cached_module {
+    struct cached_module *next;
+    char *name, *file, *text;
     size_t len;
-    char file[]; /* its name for messages */
 };
 
-/* ---- Reading ------------------------------------------------------------------------------ */
+/* ---- Loading the policy ------------------------------------------------------------------- */
 
-/* A copy for the policy host, which frees it. */
-static void give_module(
-    const struct stage_module *module, char **text, size_t *len, char *file, size_t file_size)
-{
-    *text = malloc(module->len + 1);
-    memcpy(*text, module->text, module->len + 1);
-    *len = module->len;
-    snprintf(file, file_size, "%s", module->file);
-}
-
-static enum baton_err read_module(
+/* Returns a copy of a module's text and path from the cache. The policy host frees the text. */
+static enum baton_err read_module_cached(
     void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
     struct baton_error *error)
 {
-    struct simulation *stage = arg;
-    struct loader_want want = {.lua_directory = stage->lua_directory};
-    struct stage_module *module;
-    size_t room;
-    enum baton_err err;
+    struct simulation *simulation = arg;
+    struct cached_module *module = simulation->modules;
 
-    for (module = stage->modules; module != NULL; module = module->next) {
-        if (strcmp(module->name, name) == 0) {
-            give_module(module, text, len, file, file_size);
-            return BATON_OK;
+    while (module != NULL && strcmp(module->name, name) != 0) {
+        module = module->next;
+    }
+    if (module == NULL) {
+        struct loader_options options = {.lua_directory = simulation->lua_directory};
+        enum baton_err err = loader_read_module(&options, name, text, len, file, file_size, error);
+
+        if (err != BATON_OK) {
+            return err;
         }
+        module = malloc(sizeof *module);
+        *module =
+            (struct cached_module){simulation->modules, strdup(name), strdup(file), *text, *len};
+        simulation->modules = module;
     }
-    err = loader_read_module(&want, name, text, len, file, file_size, error);
-    if (err != BATON_OK) {
-        return err;
-    }
-    room = strlen(file) + 1;
-    module = calloc(1, sizeof *module + room);
-    module->name = strdup(name);
-    memcpy(module->file, file, room);
-    module->text = *text;
-    module->len = *len;
-    module->next = stage->modules;
-    stage->modules = module;
-    give_module(module, text, len, file, file_size);
+    *text = memcpy(malloc(module->len + 1), module->text, module->len + 1);
+    *len = module->len;
+    snprintf(file, file_size, "%s", module->file);
     return BATON_OK;
 }
 
-/* [-0, +0] MAY_THROW */
-static void add_globals_and_edit(lua_State *L)
+/* Registers the Lua globals, and applies any simulated configuration edit. [-0, +0] MAY_THROW */
+static void add_lua_globals_and_edit_config(lua_State *L)
 {
     const struct site *site = host_policy(L)->site;
 
-    loader_add_globals(L);
+    loader_add_lua_globals(L);
     if (site->edits == 0) {
         return;
     }
@@ -82,31 +68,29 @@ static void add_globals_and_edit(lua_State *L)
     lua_call(L, 2, 0);
 }
 
-/* See run.h. */
-static enum baton_err stage_load(
+/* Loads the policy from the cached text; the `load` callback of struct run_setup. */
+static enum baton_err load_cached_policy(
     void *arg, struct world *world, const struct scenario *scenario, struct site *site,
     struct policy **out, struct baton_error *error)
 {
-    struct simulation *stage = arg;
-    struct loader_want want = {
-        .file = stage->policy_file, .site = site, .limits = stage->limits, .world = world};
+    struct simulation *simulation = arg;
     struct policy_source source = {
-        .file = stage->policy_file,
-        .text = stage->policy_text,
-        .len = stage->policy_len,
-        .read = read_module,
-        .add_globals = add_globals_and_edit,
-        .read_arg = stage,
+        .file = simulation->policy_file,
+        .text = simulation->policy_text,
+        .len = simulation->policy_len,
+        .read = read_module_cached,
+        .add_globals = add_lua_globals_and_edit_config,
+        .read_arg = simulation,
         .declares = true,
-        .chunks = &stage->chunks,
+        .chunks = &simulation->chunks,
     };
 
     (void)scenario;
-    return loader_source(&want, &source, out, error);
+    return policy_new(&source, site, &simulation->limits, world, out, error);
 }
 
-/* Who owns the programs is not checked: a simulation may run as any user, from a copy of the files.
- */
+/* Returns true if fence.d has a program. File ownership is not checked, because a simulation may
+ * run as any user, from a copy of the files. */
 static bool has_fence_hook(const struct config *config)
 {
     struct hooks_folder folder;
@@ -122,132 +106,136 @@ static bool has_fence_hook(const struct config *config)
     return found;
 }
 
-void simulation_setup(struct simulation *stage, struct run_setup *setup)
+void simulation_fill_run_setup(struct simulation *simulation, struct run_setup *setup)
 {
-    setup->group = stage->site.group;
-    setup->site = &stage->site;
-    setup->peers = stage->peers.times.ttl_ms > 0 ? &stage->peers : NULL;
-    setup->pool = stage->pool.ttl_ms > 0 ? &stage->pool : NULL;
-    setup->store = stage->store;
-    setup->no_fence_hook = stage->config != NULL && !has_fence_hook(stage->config);
-    setup->load = stage_load;
-    setup->load_arg = stage;
+    setup->group = simulation->site.group;
+    setup->site = &simulation->site;
+    setup->peers = simulation->peers.times.ttl_ms > 0 ? &simulation->peers : NULL;
+    setup->pool = simulation->pool.ttl_ms > 0 ? &simulation->pool : NULL;
+    setup->store = simulation->store;
+    setup->no_fence_hook = simulation->config != NULL && !has_fence_hook(simulation->config);
+    setup->load = load_cached_policy;
+    setup->load_arg = simulation;
 }
 
-/* ---- Life ----------------------------------------------------------------------------------- */
+/* ---- Opening and closing -------------------------------------------------------------------- */
 
-void simulation_close(struct simulation *stage)
+void simulation_free(struct simulation *simulation)
 {
-    if (stage == NULL) {
+    if (simulation == NULL) {
         return;
     }
-    policy_chunks_free(stage->chunks);
-    while (stage->modules != NULL) {
-        struct stage_module *module = stage->modules;
+    policy_free_bytecode_cache(simulation->chunks);
+    while (simulation->modules != NULL) {
+        struct cached_module *module = simulation->modules;
 
-        stage->modules = module->next;
+        simulation->modules = module->next;
         free(module->name);
+        free(module->file);
         free(module->text);
         free(module);
     }
-    free(stage->policy_text);
-    config_free(stage->config);
-    free(stage);
+    free(simulation->policy_text);
+    config_free(simulation->config);
+    free(simulation);
 }
 
-static enum baton_err no_group(
+static enum baton_err report_group_not_found(
     const struct config *config, const char *group, struct baton_error *error)
 {
     char names[BATON_ERROR_TEXT_MAX / 2] = "none";
 
     if (config->n_groups > 0) {
-        names_list(NAMES_OF(config->group, config->n_groups), names, sizeof names);
+        names_join_with_commas(NAMES_OF(config->group, config->n_groups), names, sizeof names);
     }
     if (group == NULL) {
         return baton_fail(
-            error, BATON_NOT_FOUND, "%s: no group is enabled; there are: %s", config->file, names);
+            error, BATON_NOT_FOUND, "%s: no group is enabled; the groups are: %s", config->file,
+            names);
     }
     return baton_fail(
-        error, BATON_NOT_FOUND, "%s: there is no group %s; there are: %s", config->file, group,
+        error, BATON_NOT_FOUND, "%s: there is no group %s; the groups are: %s", config->file, group,
         names);
 }
 
-static enum baton_err stage_find_group(
-    struct simulation *stage, const char *group, struct baton_error *error)
+static enum baton_err select_named_or_first_group(
+    struct simulation *simulation, const char *group, struct baton_error *error)
 {
     int i;
 
-    for (i = 0; i < stage->config->n_groups; i++) {
-        const struct config_group *one = &stage->config->group[i];
+    for (i = 0; i < simulation->config->n_groups; i++) {
+        const struct config_group *one = &simulation->config->group[i];
 
         if (group != NULL ? strcmp(one->name, group) == 0 : one->enabled) {
-            stage->group = one;
+            simulation->group = one;
             return BATON_OK;
         }
     }
-    return no_group(stage->config, group, error);
+    return report_group_not_found(simulation->config, group, error);
 }
 
-void simulation_among(struct simulation *stage, const struct config_peers *peers)
+void simulation_enable_peer_mode(struct simulation *simulation, const struct config_peers *peers)
 {
     if (peers != NULL) {
-        stage->peers = (struct run_peers){
+        simulation->peers = (struct sim_peers){
             .times = peers->times, .guardian = peers->guardian, .peer_consent = peers->failsafe};
     }
 }
 
-enum baton_err simulation_open(
+enum baton_err simulation_load_from_config(
     const char *config_file, const char *group, const char *lua_directory, struct simulation **out,
     struct baton_error *error)
 {
-    struct simulation *stage = calloc(1, sizeof *stage);
+    struct simulation *simulation = calloc(1, sizeof *simulation);
     enum baton_err err;
 
     *out = NULL;
-    err = config_load(config_file, &stage->config, error);
+    err = config_load(config_file, &simulation->config, error);
     if (err == BATON_OK) {
-        err = stage_find_group(stage, group, error);
+        err = select_named_or_first_group(simulation, group, error);
     }
     if (err == BATON_OK) {
-        stage->policy_file = stage->group->policy_file;
-        stage->lua_directory = lua_directory != NULL ? lua_directory : stage->config->lua_directory;
-        stage->limits =
-            (struct policy_limits){stage->group->memory_max, stage->group->instructions_max};
-        config_site(stage->config, stage->group, &stage->site);
-        simulation_among(stage, stage->config->peers);
-        stage->store = etcd_placement_of_config(stage->config, stage->group);
-        if (stage->config->pool != NULL) {
-            stage->pool =
-                (struct run_pool){stage->config->pool->ttl_ms, stage->config->pool->renew_ms,
-                                  CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS};
+        simulation->policy_file = simulation->group->policy_file;
+        simulation->lua_directory =
+            lua_directory != NULL ? lua_directory : simulation->config->lua_directory;
+        simulation->limits = (struct policy_limits){simulation->group->memory_max,
+                                                    simulation->group->instructions_max};
+        config_describe_group_for_policy(simulation->config, simulation->group, &simulation->site);
+        simulation_enable_peer_mode(simulation, simulation->config->peers);
+        simulation->store = etcd_placement_from_config(simulation->config, simulation->group);
+        if (simulation->config->pool != NULL) {
+            simulation->pool = (struct run_pool){simulation->config->pool->ttl_ms,
+                                                 simulation->config->pool->renew_ms,
+                                                 CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS};
         }
-        err = loader_read(stage->policy_file, &stage->policy_text, &stage->policy_len, error);
+        err = loader_read_file(
+            simulation->policy_file, &simulation->policy_text, &simulation->policy_len, error);
     }
     if (err != BATON_OK) {
-        simulation_close(stage);
+        simulation_free(simulation);
         return err;
     }
-    *out = stage;
+    *out = simulation;
     return BATON_OK;
 }
 
-enum baton_err simulation_open_policy(
+enum baton_err simulation_load_from_policy_file(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
     const struct site *site, struct simulation **out, struct baton_error *error)
 {
-    struct simulation *stage = calloc(1, sizeof *stage);
+    struct simulation *simulation = calloc(1, sizeof *simulation);
     enum baton_err err;
 
     *out = NULL;
-    stage->policy_file = policy_file;
-    stage->lua_directory = lua_directory;
-    stage->limits = *limits;
-    stage->site = *site;
-    err = loader_read(policy_file, &stage->policy_text, &stage->policy_len, error);
+    simulation->policy_file = policy_file;
+    simulation->lua_directory = lua_directory;
+    simulation->limits = *limits;
+    simulation->site = *site;
+    err = loader_read_file(policy_file, &simulation->policy_text, &simulation->policy_len, error);
     if (err != BATON_OK) {
-        simulation_close(stage);
+        simulation_free(simulation);
         return err;
     }
-    *out = stage;
+    *out = simulation;
     return BATON_OK;
 }

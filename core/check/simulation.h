@@ -1,7 +1,6 @@
-/* A group put on stage: what the configuration and its policy file say, made ready to run in
- * the simulated world. `baton simulate`, `explore` and `policy check`, `batond --check` and
- * the benchmarks begin here. Reads files; blocks; for command lines and child processes.
- */
+/* Loads a group's configuration and policy for the simulator. Used by `baton simulate`, `baton
+ * explore`, `baton policy check`, `batond --check` and the benchmarks. The functions block on file
+ * reads, so they are only for commands and child processes. */
 #ifndef BATON_CHECK_SIMULATION_H
 #define BATON_CHECK_SIMULATION_H
 
@@ -11,34 +10,34 @@
 #include "sim/scenario/run.h"
 
 struct simulation {
-    struct config *config;            /* NULL where there is none */
-    const struct config_group *group; /* NULL likewise */
+    struct config *config;            /* NULL if only a policy file was opened */
+    const struct config_group *group; /* NULL if `config` is NULL */
     const char *policy_file, *lua_directory;
     struct policy_limits limits;
     struct site site;
-    struct run_peers peers; /* all zero where there are none */
-    struct run_pool pool;   /* all zero unless controllers share the groups */
-    struct run_store store; /* where the configuration puts the members of etcd */
-    char *policy_text;      /* read once, so that a thousand runs read no file */
+    struct sim_peers peers; /* all zero unless in peer mode */
+    struct run_pool pool;   /* all zero without a pool of controllers */
+    struct run_store store; /* placement of the etcd members, from the configuration */
+    char *policy_text;      /* cached, so that simulations read no file */
     size_t policy_len;
-    struct stage_module *modules; /* likewise, when they are asked for first */
+    struct cached_module *modules; /* Lua modules, cached on first use */
     struct policy_chunk *chunks;
 };
 
-/* From a configuration file; `group` NULL: its first that is enabled; `lua_directory` NULL:
- * the configuration's. BATON_NOT_FOUND names the groups there are. */
-enum baton_err simulation_open(
+/* Opens a simulation from a configuration file. A NULL `group` selects the first enabled group; a
+ * NULL `lua_directory` selects the configured one. BATON_NOT_FOUND lists the existing groups. */
+enum baton_err simulation_load_from_config(
     const char *config_file, const char *group, const char *lua_directory, struct simulation **out,
     struct baton_error *error);
-/* One policy file for a site that the caller made, and keeps. */
-enum baton_err simulation_open_policy(
+/* Opens a simulation of a policy file without a configuration file. Borrows `site`'s strings. */
+enum baton_err simulation_load_from_policy_file(
     const char *policy_file, const char *lua_directory, const struct policy_limits *limits,
     const struct site *site, struct simulation **out, struct baton_error *error);
-void simulation_close(struct simulation *stage);
-/* Run it with a Baton on every node, as `peers` says; NULL: with one controller for all. */
-void simulation_among(struct simulation *stage, const struct config_peers *peers);
+void simulation_free(struct simulation *simulation);
+/* Makes the simulation use peer mode with the settings in `peers`. Does nothing for NULL. */
+void simulation_enable_peer_mode(struct simulation *simulation, const struct config_peers *peers);
 
-/* Fill in group, site, peers, pool, store, load and load_arg of a run's set-up. */
-void simulation_setup(struct simulation *stage, struct run_setup *setup);
+/* Fills in the members of `setup` that describe the group and load its policy. */
+void simulation_fill_run_setup(struct simulation *simulation, struct run_setup *setup);
 
 #endif

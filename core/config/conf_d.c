@@ -1,4 +1,4 @@
-/* The folder conf.d beside the configuration: more groups and secrets, in files of their own. */
+/* Reads further groups and secrets from the directory conf.d beside the configuration file. */
 #include "config/read.h"
 
 #include "base/text.h"
@@ -12,41 +12,42 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Hidden files are left out, because editors keep their locks and copies in them. */
-static int is_part(const struct dirent *entry)
+/* Selects the *.xml files, except hidden ones, which editors use for locks and backups. */
+static int is_xml_file(const struct dirent *entry)
 {
     return fnmatch("*.xml", entry->d_name, FNM_PERIOD) == 0;
 }
 
-static void parts_read_one(const char *file, struct config *config, struct report *report)
+static void read_included_file(const char *file, struct config *config, struct report *report)
 {
     xmlDoc *doc = xml_read(file, report);
 
     if (doc == NULL) {
         return;
     }
-    files_check(FILES_READABLE, "this file", file, file, 0, report);
-    schema_explain(doc, file, report);
-    read_part(doc, file, config, report);
-    schema_validate(doc, file, report);
+    files_check_permissions(TRUST_LOOSE, "this file", file, file, 0, report);
+    schema_check_with_clear_messages(doc, file, report);
+    read_included_document(doc, file, config, report);
+    schema_validate_with_libxml2(doc, file, report);
     xmlFreeDoc(doc);
 }
 
-static void parts_read_folder(const char *folder, struct config *config, struct report *report)
+static void read_included_directory(
+    const char *folder, struct config *config, struct report *report)
 {
     struct dirent **entry;
-    int count = scandir(folder, &entry, is_part, versionsort);
+    int count = scandir(folder, &entry, is_xml_file, versionsort);
 
     if (count < 0) {
-        report_add(
-            report, BATON_IO, folder, 0, "can't be listed: %s; check who may read it",
+        report_add_error(
+            report, BATON_IO, folder, 0, "the directory can't be listed: %s; check its permissions",
             strerror(errno));
         return;
     }
     for (int i = 0; i < count; i++) {
-        char *file = text_format("%s/%s", folder, entry[i]->d_name);
+        char *file = text_format_alloc("%s/%s", folder, entry[i]->d_name);
 
-        parts_read_one(file, config, report);
+        read_included_file(file, config, report);
         free(file);
         free(entry[i]);
     }
@@ -55,13 +56,14 @@ static void parts_read_folder(const char *folder, struct config *config, struct 
 
 void conf_d_read(struct config *config, struct report *report)
 {
-    char *folder = files_resolve(config->file, "conf.d");
+    char *folder = files_resolve_path(config->file, "conf.d");
     struct stat status;
 
-    /* A folder that exists and can't be read is an error: nobody would watch its groups. */
+    /* An unreadable conf.d is an error, because its groups would silently go unmonitored. */
     if (lstat(folder, &status) == 0 &&
-        files_check(FILES_FOLDER, "the folder", folder, config->file, 0, report)) {
-        parts_read_folder(folder, config, report);
+        files_check_permissions(
+            TRUST_DIRECTORY, "the directory", folder, config->file, 0, report)) {
+        read_included_directory(folder, config, report);
     }
     free(folder);
 }

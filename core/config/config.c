@@ -1,13 +1,6 @@
 #include "config/config.h"
 #include "base/text.h"
-
-#include "base/text.h"
-#include "config/api.h"
-#include "config/controllers.h"
-#include "config/peers.h"
 #include "config/read.h"
-#include "config/resources.h"
-#include "config/winrm.h"
 #include "config/xml/schema.h"
 #include "config/xml/xml.h"
 #include "engine/world.h"
@@ -17,60 +10,109 @@
 #include <libxml/parser.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
-static struct config *with_defaults(const char *file)
+/* The header of an allocation that a configuration owns. Its size keeps malloc's alignment. */
+struct config_block {
+    struct config_block *prev, *next;
+};
+
+void *config_realloc_owned_memory(struct config *config, void *block, size_t size)
+{
+    struct config_block *head = block != NULL ? (struct config_block *)block - 1 : NULL;
+
+    if (head != NULL) {
+        DL_DELETE(config->blocks, head);
+    }
+    head = realloc(head, sizeof *head + size);
+    DL_APPEND(config->blocks, head);
+    return head + 1;
+}
+
+char *config_copy_text(struct config *config, const char *text)
+{
+    size_t size = text != NULL ? strlen(text) + 1 : 0;
+
+    return text != NULL ? memcpy(config_realloc_owned_memory(config, NULL, size), text, size)
+                        : NULL;
+}
+
+char *config_take_string_ownership(struct config *config, char *text)
+{
+    char *copy = config_copy_text(config, text);
+
+    free(text);
+    return copy;
+}
+
+void config_free(struct config *config)
+{
+    while (config != NULL && config->blocks != NULL) {
+        struct config_block *head = config->blocks;
+
+        config->blocks = head->next;
+        free(head);
+    }
+    free(config);
+}
+
+static struct config *create_default_config(const char *file)
 {
     struct config *config = calloc(1, sizeof *config);
 
-    config->file = strdup(file);
-    config->state_directory = strdup("/var/lib/baton");
-    config->control_socket = strdup("/run/baton/control.sock");
-    config->lua_directory = strdup(BATON_DATA_DIR "/lua");
-    config->hooks_directory = strdup("/etc/baton/hooks");
+    config->file = config_copy_text(config, file);
+    config->state_directory = config_copy_text(config, "/var/lib/baton");
+    config->control_socket = config_copy_text(config, "/run/baton/control.sock");
+    config->lua_directory = config_take_string_ownership(config, config_shipped_file_path("lua"));
+    config->hooks_directory = config_copy_text(config, "/etc/baton/hooks");
     config->hooks_deadline_ms = 10000;
     config->log_level = WORLD_INFO;
     config->keep_ms = 7 * INT64_C(86400000);
-    api_defaults(&config->api);
+    config->api.enabled = true;
+    config->api.address = config_copy_text(config, "127.0.0.1");
+    config->api.port = CONFIG_API_PORT;
     return config;
 }
 
-/* If the configuration doesn't say so, the unit of batond does; else it lies where the journal is.
- */
-static void place_guardian(struct config *config)
+/* Sets the guardian's socket path if the configuration has none: $BATON_GUARDIAN_SOCKET from
+ * batond's systemd unit, or else guardian.sock in the state directory. */
+static void set_default_guardian_socket(struct config *config)
 {
     struct config_peers *peers = config->peers;
     const char *unit = getenv("BATON_GUARDIAN_SOCKET");
 
     if (peers != NULL && peers->guardian_socket == NULL) {
-        peers->guardian_socket =
-            unit != NULL ? strdup(unit) : text_format("%s/guardian.sock", config->state_directory);
+        peers->guardian_socket = config_take_string_ownership(
+            config, unit != NULL ? strdup(unit)
+                                 : text_format_alloc("%s/guardian.sock", config->state_directory));
     }
 }
 
 static enum baton_err load_config_file(
-    const char *file, bool here, const char *self, struct config **out, struct baton_error *error)
+    const char *file, bool for_daemon, const char *self, struct config **out,
+    struct baton_error *error)
 {
-    struct report report = {.acts = here};
-    struct config *config = with_defaults(file);
+    struct report report = {.check_trust = for_daemon};
+    struct config *config = create_default_config(file);
     xmlDoc *doc = xml_read(file, &report);
     enum baton_err err;
 
     *out = NULL;
     if (doc != NULL) {
-        read_user(doc);
-        /* Who can write it decides what runs as root on every node. */
-        files_check(FILES_READABLE, "this file", file, file, 0, &report);
-        schema_explain(doc, file, &report);
+        read_and_trust_daemon_user(doc);
+        /* Check the file's permissions: its contents decide what runs as root on every node. */
+        files_check_permissions(TRUST_LOOSE, "this file", file, file, 0, &report);
+        schema_check_with_clear_messages(doc, file, &report);
         read_config(doc, file, config, &report);
-        place_guardian(config);
-        peers_settle(config, here, self, &report);
-        controllers_settle(config, here, self, &report);
+        set_default_guardian_socket(config);
+        peers_identify_local_node(config, for_daemon, self, &report);
+        controllers_resolve_own_name(config, for_daemon, self, &report);
         check_config(config, &report);
-        check_defaults(config, &report);
-        schema_validate(doc, file, &report);
+        check_lua_and_hook_dir_permissions(config, &report);
+        schema_validate_with_libxml2(doc, file, &report);
     }
     xmlFreeDoc(doc);
-    err = report_end(&report, error);
+    err = report_join_errors(&report, error);
     report_fini(&report);
     if (err != BATON_OK) {
         config_free(config);
@@ -85,84 +127,10 @@ enum baton_err config_load(const char *file, struct config **out, struct baton_e
     return load_config_file(file, false, NULL, out, error);
 }
 
-enum baton_err config_load_as(
+enum baton_err config_load_for_daemon(
     const char *file, const char *self, struct config **out, struct baton_error *error)
 {
     return load_config_file(file, true, self, out, error);
-}
-
-static void node_fini(struct config_node *node)
-{
-    free(node->name);
-    free(node->address);
-    free(node->ssh.user);
-    free(node->ssh.identity);
-    free(node->ssh.known_hosts);
-    free(node->ssh.config);
-    free(node->ssh.host);
-    winrm_fini(node);
-}
-
-static void group_fini(struct config_group *group)
-{
-    int i;
-
-    for (i = 0; i < group->n_nodes; i++) {
-        node_fini(&group->node[i]);
-    }
-    for (i = 0; i < group->n_hosts; i++) {
-        node_fini(&group->host[i]);
-    }
-    free(group->host);
-    resources_free(group);
-    for (i = 0; i < group->n_ping_hosts; i++) {
-        free(group->ping_host[i]);
-    }
-    for (i = 0; i < group->n_params; i++) {
-        free((char *)(uintptr_t)group->param[i].name);
-        free((char *)(uintptr_t)group->param[i].value);
-        free(group->origin[i].file);
-    }
-    free(group->origin);
-    free(group->param);
-    free(group->name);
-    free(group->file);
-    free(group->share);
-    free(group->share_user);
-    free(group->share_secret);
-    free(group->token_directory);
-    free(group->gateway);
-    free(group->policy_file);
-}
-
-void config_free(struct config *config)
-{
-    int i;
-
-    if (config == NULL) {
-        return;
-    }
-    for (i = 0; i < config->n_groups; i++) {
-        group_fini(&config->group[i]);
-    }
-    for (i = 0; i < config->n_secrets; i++) {
-        free(config->secret[i].name);
-        free(config->secret[i].file);
-    }
-    peers_free(config->peers);
-    controllers_free(config->pool);
-    api_fini(&config->api);
-    free(config->group);
-    free(config->secret);
-    free(config->secret_name);
-    free(config->file);
-    free(config->state_directory);
-    free(config->control_socket);
-    free(config->lua_directory);
-    free(config->hooks_directory);
-    free(config->hooks_user);
-    free(config->user);
-    free(config);
 }
 
 #define TRANSPORT_NAME(ID, name) #name,
@@ -170,22 +138,19 @@ const char *const config_transport_names[] = {CONFIG_TRANSPORTS(TRANSPORT_NAME) 
 
 const struct config_group *config_find_group(const struct config *config, const char *name)
 {
-    int index = config != NULL && name != NULL
-                    ? names_find(NAMES_OF(config->group, config->n_groups), name)
-                    : -1;
+    int index = config != NULL ? names_find(NAMES_OF(config->group, config->n_groups), name) : -1;
 
     return index >= 0 ? &config->group[index] : NULL;
 }
 
 const struct config_node *config_find_node(const struct config_group *group, const char *name)
 {
-    int index = group != NULL && name != NULL ? names_find(NODES_OF(group), name) : -1;
+    int index = group != NULL ? names_find(NODES_OF(group), name) : -1;
 
     if (index >= 0) {
         return &group->node[index];
     }
-    index = group != NULL && name != NULL ? names_find(NAMES_OF(group->host, group->n_hosts), name)
-                                          : -1;
+    index = group != NULL ? names_find(NAMES_OF(group->host, group->n_hosts), name) : -1;
     return index >= 0 ? &group->host[index] : NULL;
 }
 
@@ -197,45 +162,45 @@ bool config_uses_sudo(const struct config_group *group, const struct config_node
            config_node_can_sudo(node);
 }
 
-bool config_is_ours(const struct config *config, const struct config_group *group)
+bool config_is_group_managed(const struct config *config, const struct config_group *group)
 {
     return group->enabled && (config->peers == NULL || group->self != GROUP_NOBODY);
 }
 
-bool config_keeps_tokens(const struct config *config, const struct config_group *group)
+bool config_uses_fencing_tokens(const struct config *config, const struct config_group *group)
 {
     return config->peers == NULL &&
            (group->token_directory == NULL || group->token_directory[0] != '\0');
 }
 
-char *config_token_directory(
+char *config_fencing_token_directory(
     const struct config *config, const struct config_group *group, const struct config_node *node)
 {
     if (group->token_directory != NULL) {
         return strdup(group->token_directory);
     }
     if (node->transport == CONFIG_LOCAL) {
-        return text_format("%s/fencing-tokens", config->state_directory);
+        return text_format_alloc("%s/fencing-tokens", config->state_directory);
     }
-    /* Root writes it, so it is not below /var/lib/baton, which belongs to the daemon's user on a
-     * node that has Baton installed. */
+    /* Root writes the fencing tokens, so they are not below /var/lib/baton, which belongs to the
+     * daemon's user on a node that has Baton installed. */
     return strdup(
         config_node_is_windows(node) ? "C:\\ProgramData\\Baton\\fencing-tokens"
                                      : "/var/lib/baton-fencing-tokens");
 }
 
-static uint32_t hash_token_directory(
+static uint32_t hash_fencing_token_directory(
     const struct config *config, const struct config_group *group, const struct config_node *node)
 {
-    char *directory = config_token_directory(config, group, node);
+    char *directory = config_fencing_token_directory(config, group, node);
     uint64_t hash = text_hash(TEXT_HASH, directory);
 
     free(directory);
     return (uint32_t)(hash ^ hash >> 32);
 }
 
-/* A node at a loopback address is reached through a forwarded port, so that does not count. */
-bool config_is_own_address(const char *text)
+/* Loopback addresses don't count: a node at such an address is reached through a forwarded port. */
+bool config_is_local_interface_address(const char *text)
 {
     struct ifaddrs *all = NULL;
     struct in6_addr wanted;
@@ -247,22 +212,20 @@ bool config_is_own_address(const char *text)
         return false;
     }
     for (const struct ifaddrs *each = all; each != NULL && !found; each = each->ifa_next) {
-        const void *own = each->ifa_addr;
+        const struct sockaddr_in *ipv4 = (const void *)each->ifa_addr;
+        const struct sockaddr_in6 *ipv6 = (const void *)each->ifa_addr;
 
-        if (own != NULL && each->ifa_addr->sa_family == family) {
-            found = family == AF_INET ? memcmp(
-                                            &((const struct sockaddr_in *)own)->sin_addr, &wanted,
-                                            sizeof(struct in_addr)) == 0
-                                      : memcmp(
-                                            &((const struct sockaddr_in6 *)own)->sin6_addr, &wanted,
-                                            sizeof wanted) == 0;
+        if (each->ifa_addr != NULL && each->ifa_addr->sa_family == family) {
+            found = family == AF_INET ? memcmp(&ipv4->sin_addr, &wanted, 4) == 0
+                                      : memcmp(&ipv6->sin6_addr, &wanted, 16) == 0;
         }
     }
     freeifaddrs(all);
     return found;
 }
 
-void config_site(const struct config *config, const struct config_group *group, struct site *site)
+void config_describe_group_for_policy(
+    const struct config *config, const struct config_group *group, struct site *site)
 {
     int i;
 
@@ -296,8 +259,8 @@ void config_site(const struct config *config, const struct config_group *group, 
         site->node[i].name = node->name;
         site->node[i].address = node->address;
         site->node[i].priority = node->priority;
-        site->node[i].way = config_node_endpoint_hash(node);
-        site->token_directory[i] = hash_token_directory(config, group, node);
+        site->node[i].endpoint_hash = config_node_endpoint_hash(node);
+        site->token_directory[i] = hash_fencing_token_directory(config, group, node);
         site->node[i].transport =
             node->ssh.powershell ? "ssh-powershell" : config_transport_names[node->transport];
         site->node[i].login_port =
@@ -305,7 +268,7 @@ void config_site(const struct config *config, const struct config_group *group, 
         site->is_controller[i] =
             config->peers == NULL && config->pool == NULL &&
             (node->transport == CONFIG_LOCAL ||
-             (!config_node_is_windows(node) && config_is_own_address(node->address)));
+             (!config_node_is_windows(node) && config_is_local_interface_address(node->address)));
         site->node[i].identity = node->transport == CONFIG_SSH ? node->ssh.identity : NULL;
         if (node->transport == CONFIG_SSH && !node->ssh.powershell) {
             site->ssh_user[i] = node->ssh.user != NULL ? node->ssh.user : "";

@@ -1,14 +1,12 @@
-/* The configuration: one XML file and those in conf.d beside it, validated against the shipped
- * RELAX NG schema.
+/* Loads the configuration: one XML file and the files in conf.d beside it, validated against the
+ * shipped RELAX NG schema.
  *
- * Read with libxml2 without network, without external entities, with bounded expansion
- * and size. Every error names file and line. What the schema can't say (addresses that
- * parse, names that are unique, files that exist and are safe) is checked after it, all
- * errors are collected, not only the first.
+ * libxml2 parses the files without network access or entities, and with a size limit. Rules that
+ * the schema can't express (valid addresses, unique names, files that exist and are safe) are
+ * checked in code. All errors are collected, each with its file and line.
  *
- * Secrets are never in the file: <secret name= file=/> names a file that nobody but its
- * owner (root or the daemon's user) may read or write, or it is refused.
- */
+ * The configuration contains no secrets: <secret name= file=/> names a file that only its owner
+ * (root or the daemon's user) may read or write. */
 #ifndef BATON_CONFIG_CONFIG_H
 #define BATON_CONFIG_CONFIG_H
 
@@ -19,8 +17,8 @@
 
 #define CONFIG_READY_MS ((int64_t)600000)
 
-/* A row for each transport: its constant CONFIG_ID, and its name, which is that of its element in
- * <node>. live/node/transport.h says how to add one. */
+/* One row per transport: the suffix of its CONFIG_ constant, and the name of its element in <node>.
+ * live/node/transport.h explains how to add a transport. */
 #define CONFIG_TRANSPORTS(ROW)                                                                     \
     ROW(LOCAL, local)                                                                              \
     ROW(SSH, ssh)                                                                                  \
@@ -29,7 +27,7 @@
 #define CONFIG_TRANSPORT_ID(ID, name) CONFIG_##ID,
 enum config_transport {
     CONFIG_TRANSPORTS(CONFIG_TRANSPORT_ID)
-    /* No transport: among peers, all nodes but this one. Also the number of transports. */
+    /* Transport of the other nodes in peer mode: none. Also the number of transports. */
     CONFIG_PEER
 };
 extern const char *const config_transport_names[CONFIG_PEER + 1];
@@ -38,13 +36,13 @@ extern const char *const config_transport_names[CONFIG_PEER + 1];
 #define CONFIG_WINRM_HTTPS_PORT 5986
 
 enum config_winrm_scheme {
-    CONFIG_EITHER = 0, /* the one at which WinRM answers; http is tried first */
+    CONFIG_EITHER = 0, /* WinRM: try http first, then https */
     CONFIG_HTTP,
     CONFIG_HTTPS,
 };
 
 enum config_winrm_auth {
-    CONFIG_NEGOTIATE = 0, /* Kerberos */
+    CONFIG_NEGOTIATE = 0, /* Kerberos authentication */
     CONFIG_BASIC
 };
 
@@ -54,122 +52,121 @@ struct config_node {
     int line;
     enum config_transport transport;
     struct {
-        char *user;        /* NULL: ssh's own default */
-        int port;          /* 0: ssh's own default */
-        char *identity;    /* NULL or a file */
-        char *known_hosts; /* NULL or a file */
-        char *config;      /* NULL or an ssh_config file (ssh -F) */
-        char *host;        /* NULL: the node's address; else where ssh connects to */
-        bool powershell;   /* a Windows server */
+        char *user;        /* login name; NULL: ssh's default */
+        int port;          /* 0: ssh's default port */
+        char *identity;    /* path of the private key, or NULL */
+        char *known_hosts; /* path of a known_hosts file, or NULL */
+        char *config;      /* path of an ssh_config file (ssh -F), or NULL */
+        char *host;        /* host that ssh connects to; NULL: the node's address */
+        bool powershell;   /* the node runs Windows, and commands use PowerShell */
     } ssh;
     struct {
-        char *user;   /* "baton", "EXAMPLE\\baton" or "baton@EXAMPLE.ORG" */
-        char *secret; /* name of the password's <secret>; NULL: there is a keytab */
-        char *keytab; /* for Kerberos, instead of a password; NULL: none */
+        char *user;   /* such as "baton", "EXAMPLE\\baton" or "baton@EXAMPLE.ORG" */
+        char *secret; /* name of the <secret> with the password; NULL if a keytab is used */
+        char *keytab; /* path of a Kerberos keytab that replaces the password, or NULL */
         enum config_winrm_auth auth;
         enum config_winrm_scheme scheme;
-        int port;          /* 0: 5985 for http, 5986 for https */
-        char *ca_file;     /* NULL: the system's */
-        char *fingerprint; /* NULL, or SHA-256 of the node's certificate, 64 small hex digits:
-                              then nothing else of the certificate is looked at */
-        char *host;        /* NULL, or the node's name in its certificate and in Kerberos. The
-                              connection goes to the node's address */
+        int port;      /* 0: 5985 for http, 5986 for https */
+        char *ca_file; /* path of the CA certificate; NULL: the system's CAs */
+        /* SHA-256 of the node's certificate as 64 lower-case hex digits, or NULL. If it is set, no
+         * other property of the certificate is verified. */
+        char *fingerprint;
+        /* The node's name in its certificate and in Kerberos, or NULL. The connection still goes to
+         * the node's address. */
+        char *host;
     } winrm;
 };
 
 struct config_group {
     char *name;
-    char *file;         /* that has it: the configuration's own, or one in conf.d */
-    uint64_t text_hash; /* of the file's name and the whole element: has somebody changed it? */
+    char *file;         /* file that defines the group: the main file, or one in conf.d */
+    uint64_t text_hash; /* hash of the file name and the <group> element, to detect edits */
     int line;
     int n_resources, n_requirements, n_fences;
     struct site_element *resource, *requirement, *fence;
-    int n_addresses;                  /* floating ones, in the order of the file */
-    struct site_address *address;     /* borrows from `resource` */
-    const char *floating, *interface; /* borrowed from the first address; NULL if there is none */
+    int n_addresses;                  /* number of floating addresses */
+    struct site_floating_ip *address; /* in file order; the strings belong to `resource` */
+    const char *floating, *interface; /* of the first floating address; NULL if none */
     char *share, *gateway;
-    char *share_user, *share_secret; /* by which Windows nodes log in at the share; NULL: none */
-    char *
-        token_directory; /* see config_token_directory; NULL: the default; "": no tokens are kept */
+    char *share_user, *share_secret; /* Windows nodes' file share login; NULL: none */
+    char *token_directory; /* of the fencing tokens; NULL: the default; "": none are kept */
     int n_ping_hosts;
     char *ping_host[SITE_PING_HOSTS_MAX];
-    int64_t
-        ready_every_ms; /* all checks of readiness are made within that, default 10 min; 0: none */
+    int64_t ready_every_ms; /* interval in which all readiness checks run; default 10 min; 0: off */
     char *policy_file;
     size_t memory_max;
     int instructions_max;
     int n_params;
     struct world_pair *param;
-    struct site_origin *origin; /* one for each of `param` */
-    int n_nodes;                /* in order of priority, then of the file */
+    struct site_origin *origin; /* file and line of each policy setting in `param` */
+    int n_nodes;                /* the nodes are sorted by priority, then by file order */
     struct config_node node[GROUP_NODES_MAX];
     int n_hosts;
-    struct config_node
-        *host;    /* the <host>s of all its fences: they run commands, and never serve */
-    bool ask;     /* failover="ask" */
-    bool enabled; /* IsEnabled of a failoverConfig.xml, where one is named */
-    int self;     /* among peers: which of the nodes this is, or GROUP_NOBODY: the group is none
-                     of this node's business */
+    struct config_node *host; /* <host> elements of the fences; they never run the service */
+    bool ask;                 /* failover="ask": a failover needs an operator's approval */
+    bool enabled; /* false if SmarterMail's failoverConfig.xml has IsEnabled set to False */
+    /* Peer mode: index of the local node; GROUP_NOBODY if it is not a member of this group. */
+    int self;
 };
 
 struct config_secret {
     char *name, *file;
 };
 
-/* <etcd>: the store of <peers> or of <controllers>. */
+/* The <etcd> element of <peers> or <controllers>. */
 struct config_etcd {
     int line;
     int n_endpoints;
-    char **endpoint;                             /* "https://10.0.0.1:2379" */
-    char *prefix;                                /* of all keys; default "/baton" */
-    char *ca_file, *certificate_file, *key_file; /* of the store; NULL: none */
+    char **endpoint;                             /* URLs such as "https://10.0.0.1:2379" */
+    char *prefix;                                /* prefix of all keys; default "/baton" */
+    char *ca_file, *certificate_file, *key_file; /* TLS files for connections to etcd; NULL: none */
     char *user, *password_secret;                /* NULL: no authentication */
 };
 
-/* Of a pool's ttl: to let go of all groups, and for clocks that differ. */
+/* Time reserved in a controller's lease TTL for releasing all groups, and for clock drift. */
 #define CONFIG_POOL_STOP_MS   1000
 #define CONFIG_POOL_MARGIN_MS 1000
 
-/* <controllers>: several of them share the groups, each acts on all nodes of those it has. */
+/* <controllers>: a pool of controllers that share the groups. Each group has one controller. */
 struct config_pool {
     int line;
-    char *self; /* name of this controller; NULL where config_load was not told */
+    char *self; /* name of this controller; may be NULL after config_load */
     struct config_etcd etcd;
-    int64_t ttl_ms, renew_ms; /* of this controller's lease */
+    int64_t ttl_ms, renew_ms; /* TTL and renewal interval of this controller's lease */
 };
 
-/* <peers>: a Baton on every node, the baton in etcd. */
+/* <peers>: peer mode, in which batond runs on every node and ownership is a lease in etcd. */
 struct config_peers {
     int line;
-    char *self; /* name of this node; NULL where config_load was not told */
+    char *self; /* name of the local node; NULL after config_load */
     struct config_etcd etcd;
     struct lease_times times;
-    bool guardian;         /* default true; tests and simulator may do without */
-    char *guardian_socket; /* default STATE/guardian.sock */
-    char *watchdog;        /* device file, NULL: none; its time is times.watchdog_ms */
-    bool failsafe;         /* <failsafe>: the rest is for it */
-    int failsafe_port;     /* 7400 */
+    bool guardian;         /* use the guardian process; default true */
+    char *guardian_socket; /* socket path; default STATE/guardian.sock */
+    char *watchdog;        /* watchdog device, or NULL; its timeout is times.watchdog_ms */
+    bool failsafe;         /* <failsafe> is present, and the failsafe_ members apply */
+    int failsafe_port;     /* default 7400 */
     char *failsafe_ca, *failsafe_certificate, *failsafe_key;
-    char *health_address; /* NULL: there is no <health>. */
+    char *health_address; /* listen address for load balancer checks; NULL without <health> */
     int health_port;
 };
 
-/* Who comes with a certificate of <api client-ca=>: its common name. */
+/* An API client, identified by the common name of a certificate signed by <api client-ca=>. */
 struct config_api_client {
     char *name;
-    bool may_act; /* operator; else observer */
+    bool may_act; /* true for the role "operator", false for "observer" */
 };
 
 #define CONFIG_API_PORT        7443
-#define CONFIG_API_CERTIFICATE "api.crt" /* in the state directory, if <api> names none */
+#define CONFIG_API_CERTIFICATE "api.crt" /* the default, in the state directory */
 
 struct config_api {
-    int line; /* 0: the file says nothing of it */
+    int line; /* line of <api>; 0 if the element is absent */
     bool enabled;
-    char *address; /* default 127.0.0.1 */
+    char *address; /* listen address; default 127.0.0.1 */
     int port;
-    char *certificate, *key; /* NULL: its own, made in the state directory */
-    char *client_ca;         /* NULL: none is asked for a certificate */
+    char *certificate, *key; /* TLS files; NULL: generated in the state directory */
+    char *client_ca;         /* CA of client certificates; NULL: none is requested */
     int n_clients;
     struct config_api_client *client;
 };
@@ -182,44 +179,51 @@ enum config_log_to {
 
 struct config {
     char *file;
-    char *user;                /* NULL: batond stays who started it */
+    char *user;                /* user that batond switches to; NULL: no switch */
     char *state_directory;     /* default /var/lib/baton */
     char *control_socket;      /* default /run/baton/control.sock */
-    struct config_api api;     /* over https */
-    char *lua_directory;       /* default: where Baton is installed */
+    struct config_api api;     /* the HTTPS API and web page */
+    char *lua_directory;       /* default: the installed Lua library */
     char *hooks_directory;     /* default /etc/baton/hooks */
     char *hooks_user;          /* NULL: hooks run as the daemon's own user */
-    int64_t hooks_deadline_ms; /* default 10000 */
+    int64_t hooks_deadline_ms; /* timeout of a hook; default 10000 */
     enum config_log_to log_to;
     int log_level;   /* enum world_level */
-    int64_t keep_ms; /* observations in the journal, default 7 days */
+    int64_t keep_ms; /* retention of probe results in the journal; default 7 days */
     int n_secrets;
     struct config_secret *secret;
-    const char **secret_name;   /* [n_secrets], for policy_site; borrows from `secret` */
-    struct config_peers *peers; /* NULL: a controller acts on all nodes */
-    struct config_pool *pool;   /* NULL: … and there is but one, with the baton in its journal */
+    const char **secret_name;   /* names of all <secret>s, borrowed from `secret` */
+    struct config_peers *peers; /* NULL unless in peer mode */
+    struct config_pool *pool;   /* NULL without <controllers> */
     int n_groups;
     struct config_group *group;
+    struct config_block *blocks; /* all strings, arrays and structs that the members point to */
 };
 
-/* Read and check `file`. On error nothing is returned and the error has one line for
- * each thing wrong, "file:line: what; what to do", as many as it can hold. Relative paths
- * in it are relative to the file; a policy that isn't there is looked for among the
- * shipped ones too. Blocks; for start and reload only. */
+/* Reads and checks the configuration `file`. On failure `*out` is NULL, and the error has one line
+ * "file:line: problem; advice" per problem, as many as fit. Relative paths are relative to the
+ * file; a policy that is not found there is looked up among the shipped ones. Blocks, so it is only
+ * for start and reload. */
 enum baton_err config_load(const char *file, struct config **out, struct baton_error *error);
 
-/* The same on one of the nodes. Among peers that is the node `self`; NULL: the one that the
- * file says, or else the one with the name of this machine, whole or up to its first dot. One
- * that no group has is refused. With <controllers> it is the name of this one, which no group need
- * have. Without either a `self` is refused.
+/* Like config_load, but for a daemon that will use the configuration on this machine.
  *
- * config_load asks for none, so that a configuration can be checked and simulated anywhere: then
- * all nodes are CONFIG_PEER, and a site's `self` is the group's first node. */
-enum baton_err config_load_as(
+ * In peer mode, `self` names the local node, which must be in a group. If it is NULL, the name is
+ * self= of <peers>, or else the host name, whole or up to its first dot. With <controllers>, `self`
+ * names this controller. Without either element, `self` must be NULL.
+ *
+ * config_load selects no local node, so that a configuration can be checked and simulated anywhere:
+ * all peers are then CONFIG_PEER, and a site's `self` is the group's first node. */
+enum baton_err config_load_for_daemon(
     const char *file, const char *self, struct config **out, struct baton_error *error);
 void config_free(struct config *config);
 
-/* The store; NULL: there is none. */
+/* Return a copy of `text` that config_free frees, or NULL for NULL. The second function also frees
+ * `text`, which must be malloc'd. Never pass a member of a configuration to free(). */
+char *config_copy_text(struct config *config, const char *text);
+char *config_take_string_ownership(struct config *config, char *text);
+
+/* Returns the etcd settings, or NULL if the configuration uses no etcd. */
 static inline const struct config_etcd *config_etcd(const struct config *config)
 {
     return config->peers != NULL  ? &config->peers->etcd
@@ -227,49 +231,55 @@ static inline const struct config_etcd *config_etcd(const struct config *config)
                                   : NULL;
 }
 
-/* Is it a group that the Baton here has to care for: enabled, and among peers of this node? */
-bool config_is_ours(const struct config *config, const struct config_group *group);
+/* Returns true if the group is enabled and, in peer mode, contains the local node. */
+bool config_is_group_managed(const struct config *config, const struct config_group *group);
 
-/* Does an interface of this machine have this IP address? False for NULL, names and loopback. */
-bool config_is_own_address(const char *text);
+/* Returns true if an interface of this machine has this IP address; false for NULL, host names and
+ * loopback addresses. */
+bool config_is_local_interface_address(const char *text);
 
-/* What a policy may see of a group. Borrows from `config`. `secrets` gets the names. */
-void config_site(const struct config *config, const struct config_group *group, struct site *site);
+/* Fills `site` with the description of a group that policies see. Borrows from `config`. */
+void config_describe_group_for_policy(
+    const struct config *config, const struct config_group *group, struct site *site);
 
-/* The three settings of a SmarterMail failoverConfig.xml, found by local name at any
- * depth; a setting that is there twice is refused. Strings are owned by the caller, NULL
- * where the file doesn't have them; `is_enabled` is false only where it says False. */
+/* The three settings of SmarterMail's failoverConfig.xml, found by local name at any depth. A
+ * duplicate setting is an error. The caller frees the strings, which are NULL if missing.
+ * `is_enabled` is false only if the file has IsEnabled set to False. */
 struct config_failover {
     char *shared_system_files_path, *failover_ip_address;
     bool is_enabled, has_enabled;
 };
-enum baton_err config_parse_failover(
+enum baton_err config_parse_smartermail_xml(
     const char *text, size_t len, struct config_failover *out, struct baton_error *error);
 
-/* The shipped schema, built into the program. */
-const char *config_schema(size_t *len);
+/* Returns the text of the RELAX NG schema that is built into the program. */
+const char *config_get_schema_text(size_t *len);
 
-/* A hash of transport, address, host and port: if it changes, another machine may be meant. */
+/* Hashes a node's transport, address, host and port. A new hash may mean a different machine. */
 uint32_t config_node_endpoint_hash(const struct config_node *node);
-/* Do the nodes of the group keep fencing tokens? */
-bool config_keeps_tokens(const struct config *config, const struct config_group *group);
-/* The directory in which the node keeps the group's fencing token, malloc'd; "": there is none. */
-char *config_token_directory(
+/* Returns true if the nodes of the group store fencing tokens. */
+bool config_uses_fencing_tokens(const struct config *config, const struct config_group *group);
+/* Returns the malloc'd directory of the group's fencing token on `node`; "" if none is kept. */
+char *config_fencing_token_directory(
     const struct config *config, const struct config_group *group, const struct config_node *node);
-/* Are its commands run by PowerShell, over WinRM or over ssh? */
+/* Returns true if the node's commands are run by PowerShell, over WinRM or ssh. */
 static inline bool config_node_is_windows(const struct config_node *node)
 {
     return node->transport == CONFIG_WINRM || node->ssh.powershell;
 }
-/* Could its commands run under sudo? On the local node batond has given up that right. */
+/* Returns true if the node's commands can use sudo. On the local node, no_new_privs prevents it. */
 static inline bool config_node_can_sudo(const struct config_node *node)
 {
     return node->transport != CONFIG_LOCAL && !config_node_is_windows(node);
 }
-/* Do they, by the group's setting `sudo`? */
+/* Returns true if the group's setting `sudo` is on and the node can use sudo. */
 bool config_uses_sudo(const struct config_group *group, const struct config_node *node);
 
-/* By name; NULL if there is none, or if an argument is NULL. A fence's host counts as a node. */
+/* Returns the path of a shipped file or directory, such as "lua": the installed one, or for a
+ * program in the build folder the one in its source tree. The caller frees the result. */
+char *config_shipped_file_path(const char *name);
+
+/* Find a group, or a node or fence host, by name. Return NULL if not found or given NULL. */
 const struct config_group *config_find_group(const struct config *config, const char *name);
 const struct config_node *config_find_node(const struct config_group *group, const char *name);
 

@@ -1,133 +1,116 @@
-/* <etcd>: the store of <peers> or of <controllers>. */
-#include "config/etcd.h"
+/* Reads and checks the <etcd> element of <peers> or <controllers>. */
+#include "config/xml/attribute.h"
 
 #include "config/xml/value.h"
 #include "config/xml/xml.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define ENDPOINTS_MAX 16
 
 static void read_endpoint(const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
 {
-    char *url = attribute_checked(r, node, "url", value_endpoint), **more;
+    char *url = attribute_get_validated_text(r, node, "url", value_is_endpoint_url), **more;
     int i;
 
     for (i = 0; url != NULL && i < etcd->n_endpoints; i++) {
         if (strcmp(url, etcd->endpoint[i]) == 0) {
-            report_add(
+            report_add_error(
                 r->report, BATON_INVALID, r->file, xml_line(node),
-                "<endpoint>: %s is there twice: keep one", url);
+                "<endpoint>: %s is listed twice: keep one", url);
         }
     }
     more = url == NULL ? NULL
-                       : attribute_room(
+                       : attribute_grow_array_by_one(
                              r, node, etcd->endpoint, etcd->n_endpoints, ENDPOINTS_MAX,
                              sizeof etcd->endpoint[0]);
     if (more == NULL) {
-        free(url);
         return;
     }
     etcd->endpoint = more;
     etcd->endpoint[etcd->n_endpoints++] = url;
 }
 
-static bool is_plain(const char *url)
+static bool is_plain_http(const char *url)
 {
     return strncmp(url, "http://", 7) == 0;
 }
 
-/* Who can change what the store says decides who serves. */
-static void check_plain(const struct reader *r, const xmlNode *node, const struct config_etcd *etcd)
+/* Rejects unsafe plain HTTP: an attacker who alters etcd's replies chooses the active node. */
+static void reject_unsafe_plain_http(
+    const struct reader *r, const xmlNode *node, const struct config_etcd *etcd)
 {
-    bool allowed = attribute_flag(node, "allow-plain", false);
+    bool allowed = attribute_get_flag(node, "allow-plain", false);
     int i;
 
     for (i = 0; i < etcd->n_endpoints; i++) {
         const char *url = etcd->endpoint[i];
 
-        if (is_plain(url) && etcd->password_secret != NULL) {
-            report_add(
+        if (is_plain_http(url) && etcd->password_secret != NULL) {
+            report_add_error(
                 r->report, BATON_INVALID, r->file, xml_line(node),
-                "<etcd>: the password would go to %s for all to read: use https", url);
-        } else if (is_plain(url) && !value_is_loopback(url) && !allowed) {
-            report_add(
+                "<etcd>: the password would be sent to %s unencrypted: use https", url);
+        } else if (is_plain_http(url) && !value_is_loopback_url(url) && !allowed) {
+            report_add_error(
                 r->report, BATON_INVALID, r->file, xml_line(node),
-                "<etcd>: on the way to %s anybody can read and change who owns the group: use "
-                "https, or set allow-plain=\"yes\" if nobody else is on that network",
+                "<etcd>: the connection to %s is unencrypted, so anybody on that network can read "
+                "and change which node owns a group: use https, or set allow-plain=\"yes\" if the "
+                "network is trusted",
                 url);
         }
     }
 }
 
-/* A file without its other half. */
-static void check_pair(
+/* Reports an error if only one of two attributes that belong together is set. */
+static void check_both_attributes_or_none(
     const struct reader *r, const xmlNode *node, const char *one, const char *other,
     const char *name_one, const char *name_other)
 {
     if ((one == NULL) != (other == NULL)) {
-        report_add(
+        report_add_error(
             r->report, BATON_INVALID, r->file, xml_line(node),
             "<%s> has a %s but no %s: name both, or none", node->name,
             one != NULL ? name_one : name_other, one != NULL ? name_other : name_one);
     }
 }
 
-void etcd_read(const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
+void etcd_read_xml_element(const struct reader *r, const xmlNode *node, struct config_etcd *etcd)
 {
-    const xmlNode *child;
+    const xmlNode *child = NULL;
 
     etcd->line = xml_line(node);
-    attribute_replace(&etcd->prefix, strdup("/baton"));
-    attribute_replace(&etcd->prefix, attribute_checked(r, node, "prefix", value_prefix));
-    attribute_replace(&etcd->ca_file, attribute_file(r, node, "ca", FILES_TRUSTED));
-    attribute_replace(
-        &etcd->certificate_file, attribute_file(r, node, "certificate", FILES_TRUSTED));
-    attribute_replace(&etcd->key_file, attribute_file(r, node, "key", FILES_SECRET));
-    attribute_replace(&etcd->user, attribute_checked(r, node, "user", value_user));
-    attribute_replace(&etcd->password_secret, attribute_checked(r, node, "password", value_name));
-    for (child = attribute_next_element(node->children); child != NULL;
-         child = attribute_next_element(child->next)) {
-        if (attribute_element_is(child, "endpoint")) {
-            read_endpoint(r, child, etcd);
-        }
+    etcd->prefix = config_copy_text(r->config, "/baton");
+    attribute_assign_if_not_null(
+        &etcd->prefix, attribute_get_validated_text(r, node, "prefix", value_is_etcd_key_prefix));
+    attribute_assign_if_not_null(
+        &etcd->ca_file, attribute_get_trusted_file_path(r, node, "ca", TRUST_FILE));
+    attribute_assign_if_not_null(
+        &etcd->certificate_file,
+        attribute_get_trusted_file_path(r, node, "certificate", TRUST_FILE));
+    attribute_assign_if_not_null(
+        &etcd->key_file, attribute_get_trusted_file_path(r, node, "key", TRUST_SECRET));
+    attribute_assign_if_not_null(
+        &etcd->user, attribute_get_validated_text(r, node, "user", value_is_user_name));
+    attribute_assign_if_not_null(
+        &etcd->password_secret, attribute_get_validated_text(r, node, "password", value_is_name));
+    while ((child = xml_next_child(node, child, "endpoint")) != NULL) {
+        read_endpoint(r, child, etcd);
     }
-    check_pair(r, node, etcd->certificate_file, etcd->key_file, "certificate", "key");
-    check_pair(r, node, etcd->user, etcd->password_secret, "user", "password");
-    check_plain(r, node, etcd);
+    check_both_attributes_or_none(
+        r, node, etcd->certificate_file, etcd->key_file, "certificate", "key");
+    check_both_attributes_or_none(r, node, etcd->user, etcd->password_secret, "user", "password");
+    reject_unsafe_plain_http(r, node, etcd);
 }
 
-void etcd_check(const struct config *config, const struct config_etcd *etcd, struct report *report)
+void etcd_check_password_secret_exists(
+    const struct config *config, const struct config_etcd *etcd, struct report *report)
 {
-    int i;
-
-    for (i = 0; etcd->password_secret != NULL && i < config->n_secrets; i++) {
-        if (config->secret[i].name != NULL &&
-            strcmp(config->secret[i].name, etcd->password_secret) == 0) {
-            return;
-        }
-    }
-    if (etcd->password_secret != NULL) {
-        report_add(
+    if (etcd->password_secret != NULL &&
+        names_find(NAMES_OF(config->secret, config->n_secrets), etcd->password_secret) < 0) {
+        report_add_error(
             report, BATON_INVALID, config->file, etcd->line,
-            "<etcd>: there is no <secret name=\"%s\">: add it, it names the file with the password",
+            "<etcd>: there is no <secret name=\"%s\">: add one that names the file with the "
+            "password",
             etcd->password_secret);
     }
-}
-
-void etcd_fini(struct config_etcd *etcd)
-{
-    int i;
-
-    for (i = 0; i < etcd->n_endpoints; i++) {
-        free(etcd->endpoint[i]);
-    }
-    free(etcd->endpoint);
-    free(etcd->prefix);
-    free(etcd->ca_file);
-    free(etcd->certificate_file);
-    free(etcd->key_file);
-    free(etcd->user);
-    free(etcd->password_secret);
 }

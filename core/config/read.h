@@ -1,54 +1,98 @@
-/* Private to core/config: from the document to struct config, and what must be true. */
+/* Converts the XML document to a struct config and checks it. Private to core/config. */
 #ifndef BATON_CONFIG_READ_H
 #define BATON_CONFIG_READ_H
 
 #include "config/config.h"
 #include "config/xml/report.h"
+#include "system/trust.h"
 
 #include <libxml/tree.h>
 #include <stdbool.h>
 
-/* The user of <daemon>: his files may be trusted. */
-void read_user(const xmlDoc *doc);
+struct reader {
+    const char *file;
+    struct config *config;
+    struct report *report;
+    bool peers; /* the configuration has a <peers> element */
+};
 
-/* Fill `config` from the document and conf.d, as far as it can be read; what can't is reported. */
+/* Like realloc, but config_free frees the block. `block` is NULL or a result of this function. */
+void *config_realloc_owned_memory(struct config *config, void *block, size_t size);
+
+/* Reads the user of <daemon> in advance, so that files owned by that user are trusted. */
+void read_and_trust_daemon_user(const xmlDoc *doc);
+
+/* Fills `config` from the XML document and conf.d as far as possible; adds errors to `report`. */
 void read_config(const xmlDoc *doc, const char *file, struct config *config, struct report *report);
 
-/* Add the groups and secrets of one file of conf.d; conf_d_read does that for each file. */
-void read_part(const xmlDoc *doc, const char *file, struct config *config, struct report *report);
+/* Adds the groups and secrets of one file in conf.d; conf_d_read calls this for each file. */
+void read_included_document(
+    const xmlDoc *doc, const char *file, struct config *config, struct report *report);
 void conf_d_read(struct config *config, struct report *report);
 
-/* What one element can't say: what is there twice, what contradicts, what is missing. */
+/* Checks the whole configuration for duplicates, contradictions and missing references. */
 void check_config(const struct config *config, struct report *report);
 
-/* Folders that it does not name, where whoever reads it acts by it. */
-void check_defaults(const struct config *config, struct report *report);
+/* Checks that the Lua and hook directories, which may be defaults, are safe for a daemon to use. */
+void check_lua_and_hook_dir_permissions(const struct config *config, struct report *report);
 
-/* `path` as seen from the folder of `file`, absolute; owned by the caller. */
-char *files_resolve(const char *file, const char *path);
+/* Returns `path` as a malloc'd absolute path, resolved relative to the directory of `file`. */
+char *files_resolve_path(const char *file, const char *path);
 
-/* May we rely on this file? Each reports with the line where it is named. */
-enum files_rule {
-    FILES_READABLE = 0, /* a file that can be read and that not everybody may write; for those who
-                           act by it as FILES_TRUSTED */
-    FILES_TRUSTED, /* readable, and only its owner, root or we may write it or a folder on the way
-                      to it */
-    FILES_SECRET,  /* trusted, and only its owner may read it */
-    FILES_FOLDER,  /* a folder that only its owner, root or us, may write */
-};
-bool files_check(
-    enum files_rule rule, const char *what, const char *path, const char *file, int line,
+/* Checks that a file is readable and satisfies `rule`. With report.check_trust, also checks each
+ * parent directory, and treats TRUST_LOOSE as TRUST_FILE. */
+bool files_check_permissions(
+    enum trust_rule rule, const char *what, const char *path, const char *file, int line,
     struct report *report);
 
-/* The file of a policy: beside the configuration, or shipped. Reports where there is none. */
-char *files_policy(const char *file, const char *policy, int line, struct report *report);
+/* Returns the path of a policy, relative to the configuration or among the shipped policies.
+ * Reports an error if neither exists. */
+char *files_find_policy(const char *file, const char *policy, int line, struct report *report);
 
-/* A failoverConfig.xml, with what is wrong in `report`; false then. */
+void api_read_xml_element(const struct reader *r, const xmlNode *node);
+void controllers_read_xml_element(const struct reader *r, const xmlNode *node);
+void controllers_validate_config(const struct config *config, struct report *report);
+/* Sets this controller's name from `self`, else from self=, else from the host name. */
+void controllers_resolve_own_name(
+    struct config *config, bool for_daemon, const char *self, struct report *report);
+
+void etcd_read_xml_element(const struct reader *r, const xmlNode *node, struct config_etcd *etcd);
+/* Checks that the <secret> with etcd's password exists. */
+void etcd_check_password_secret_exists(
+    const struct config *config, const struct config_etcd *etcd, struct report *report);
+
+void peers_read_xml_element(const struct reader *r, const xmlNode *node);
+/* Checks <peers> against the rest of the configuration: ports, secrets and the number of groups. */
+void peers_check_config(const struct config *config, struct report *report);
+/* Identifies the local node (see config_load_for_daemon for `self`); selects none unless
+ * `for_daemon`. Sets `self` in the peers and the groups, and gives the local node the transport
+ * CONFIG_LOCAL. */
+void peers_identify_local_node(
+    struct config *config, bool for_daemon, const char *self, struct report *report);
+
+void resources_parse(const struct reader *r, const xmlNode *node, struct config_group *group);
+/* Appends a <require> or <fence> element to `list`. */
+void resources_read_fence_or_require(
+    const struct reader *r, const xmlNode *node, struct site_element **list, int *count);
+/* Uses `ip`, which has no prefix length, for the group's first <address> unless that already has an
+ * ip. Adds an <address> if the group has none. Returns the first address's resulting ip. */
+const char *resources_set_default_address(
+    const struct reader *r, const xmlNode *node, struct config_group *group, const char *ip);
+/* Fills the group's list of addresses. Call it once, after the whole group has been read. */
+void resources_build_floating_ip_array(struct config *config, struct config_group *group);
+
+void winrm_read_xml_element(const struct reader *r, const xmlNode *node, struct config_node *to);
+/* Checks the logins for WinRM and Windows shares, and that each secret they name exists. */
+void winrm_check_credentials_config(const struct config *config, struct report *report);
+/* Returns the node's WinRM port; 0 if either 5985 or 5986 may be used. */
+int winrm_port(const struct config_node *node);
+
+/* Reads SmarterMail's failoverConfig.xml. Returns false after adding errors to `report`. */
 bool smartermail_read(const char *file, struct config_failover *out, struct report *report);
 void smartermail_fini(struct config_failover *failover);
 
-/* The share that has these system files, owned by the caller. They are in its folder Service, which
- * policies add themselves; a path that ends otherwise is taken as it is. */
-char *smartermail_share(const char *system_files);
+/* Returns the malloc'd path of the share that contains SmarterMail's system files. Removes a final
+ * "Service" directory, which policies append themselves; other paths are unchanged. */
+char *smartermail_derive_share_path(const char *system_files);
 
 #endif

@@ -1,6 +1,7 @@
-#include "config/resources.h"
+/* Reads <resources>, <require> and <fence>. C interprets only <address>; all other elements are
+ * passed to Lua unchanged, so a new kind of resource needs no change here. */
+#include "config/xml/attribute.h"
 
-#include "base/memory.h"
 #include "base/text.h"
 #include "config/xml/value.h"
 #include "config/xml/xml.h"
@@ -11,212 +12,211 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAIRS_MAX 64 /* attributes of an element, and <set>s in it */
+#define PAIRS_MAX 64 /* maximum attributes of an XML element, and maximum <set> children */
 
-static void free_const(const void *memory)
-{
-    free((void *)(uintptr_t)memory);
-}
-
-/* Takes ownership of `name` and `value`. Adds nothing if one of them is NULL. */
-static void add_pair(
+/* Appends a pair of strings that live as long as the configuration, unless either is NULL. */
+static void append_name_value_pair(
     const struct reader *r, const xmlNode *node, const struct world_pair **list, int *count,
-    char *name, char *value)
+    const char *name, const char *value)
 {
-    struct world_pair *more =
-        name != NULL && value != NULL
-            ? attribute_room(r, node, (void *)(uintptr_t)*list, *count, PAIRS_MAX, sizeof *more)
-            : NULL;
+    struct world_pair *more = NULL;
 
-    if (more == NULL) {
-        free(name);
-        free(value);
-        return;
+    if (name != NULL && value != NULL) {
+        more = attribute_grow_array_by_one(
+            r, node, (void *)(uintptr_t)*list, *count, PAIRS_MAX, sizeof *more);
     }
-    more[(*count)++] = (struct world_pair){name, value};
-    *list = more;
+    if (more != NULL) {
+        more[(*count)++] = (struct world_pair){name, value};
+        *list = more;
+    }
 }
 
 static void add_attribute(
     const struct reader *r, const xmlNode *node, struct site_element *element, const char *name,
-    char *value)
+    const char *value)
 {
-    add_pair(r, node, &element->attribute, &element->n_attributes, strdup(name), value);
+    append_name_value_pair(r, node, &element->attribute, &element->n_attributes, name, value);
 }
 
-static struct site_element *add_element(
+static struct site_element *append_resource_element(
     const struct reader *r, const xmlNode *node, const char *tag, struct site_element **list,
     int *count)
 {
-    *list = attribute_room(r, node, *list, *count, INT_MAX, sizeof **list);
-    (*list)[*count] =
-        (struct site_element){.tag = strdup(tag), .file = strdup(r->file), .line = xml_line(node)};
+    *list = attribute_grow_array_by_one(r, node, *list, *count, INT_MAX, sizeof **list);
+    (*list)[*count] = (struct site_element){.tag = config_copy_text(r->config, tag),
+                                            .file = config_copy_text(r->config, r->file),
+                                            .line = xml_line(node)};
     return &(*list)[(*count)++];
 }
 
-static void read_setting(const struct reader *r, const xmlNode *node, struct site_element *element)
+static void read_resource_setting(
+    const struct reader *r, const xmlNode *node, struct site_element *element)
 {
-    char *name = attribute_text(r, node, "name"), *host = attribute_text(r, node, "node");
+    char *name = attribute_get_text(r, node, "name"), *host = attribute_get_text(r, node, "node");
 
     if (name != NULL && host != NULL) {
-        char *key = text_format("%s/%s", host, name);
-
-        free(name);
-        name = key;
+        name = config_take_string_ownership(r->config, text_format_alloc("%s/%s", host, name));
     }
-    free(host);
     if (name != NULL && names_find(NAMES_OF(element->setting, element->n_settings), name) >= 0) {
-        report_add(
+        report_add_error(
             r->report, BATON_INVALID, r->file, xml_line(node),
             "<set>: \"%s\" is set twice: keep one", name);
     }
-    add_pair(r, node, &element->setting, &element->n_settings, name, xml_attribute(node, "value"));
+    append_name_value_pair(
+        r, node, &element->setting, &element->n_settings, name,
+        attribute_get_raw(r, node, "value"));
 }
 
-static void read_element(
+static void read_resource_element(
     const struct reader *r, const xmlNode *node, struct site_element **list, int *count)
 {
-    struct site_element *element = add_element(r, node, (const char *)node->name, list, count);
+    struct site_element *element =
+        append_resource_element(r, node, (const char *)node->name, list, count);
+    const xmlNode *child = NULL;
 
     for (const xmlAttr *attr = node->properties; attr != NULL; attr = attr->next) {
-        const char *name = (const char *)attr->name;
+        const char *name = config_copy_text(r->config, (const char *)attr->name);
 
-        add_attribute(r, node, element, name, attribute_text(r, node, name));
+        add_attribute(r, node, element, name, attribute_get_text(r, node, name));
     }
-    for (const xmlNode *child = attribute_next_element(node->children); child != NULL;
-         child = attribute_next_element(child->next)) {
-        if (attribute_element_is(child, "set")) {
-            read_setting(r, child, element);
-        } else if (attribute_element_is(child, "host")) {
-            add_pair(
-                r, child, &element->host, &element->n_hosts, xml_attribute(child, "name"),
-                xml_attribute(child, "address"));
+    while ((child = xml_next_child(node, child, NULL)) != NULL) {
+        if (xml_is_element(child, "set")) {
+            read_resource_setting(r, child, element);
+        } else if (xml_is_element(child, "host")) {
+            append_name_value_pair(
+                r, child, &element->host, &element->n_hosts, attribute_get_raw(r, child, "name"),
+                attribute_get_raw(r, child, "address"));
         }
     }
 }
 
 /* ---- Addresses ---- */
 
-static bool is_address(const struct site_element *element)
+static bool is_address_element(const struct site_element *element)
 {
     return strcmp(element->tag, "address") == 0;
 }
 
-/* `ip` and `interface` may be NULL. Returns false if the group has too many addresses. */
-static bool add_address(
+/* Appends a floating address; `ip` and `interface` may be NULL. Returns false if the group has too
+ * many addresses. */
+static bool add_floating_address(
     const struct reader *r, const xmlNode *node, struct config_group *group, const char *ip,
     const char *interface)
 {
     struct site_element *element;
 
     if (group->n_addresses == SITE_ADDRESSES_MAX) {
-        report_add(
+        report_add_error(
             r->report, BATON_LIMIT, r->file, xml_line(node),
             "a group has at most %d floating addresses: remove some", SITE_ADDRESSES_MAX);
         return false;
     }
     group->n_addresses++;
-    element = add_element(r, node, "address", &group->resource, &group->n_resources);
-    /* Policies compare addresses with what the servers print, which is the short spelling. */
-    add_attribute(r, node, element, "ip", ip != NULL ? value_canonical(ip) : NULL);
-    add_attribute(r, node, element, "interface", interface != NULL ? strdup(interface) : NULL);
+    element = append_resource_element(r, node, "address", &group->resource, &group->n_resources);
+    /* Store the canonical form, because policies compare addresses with the output of servers. */
+    add_attribute(
+        r, node, element, "ip",
+        ip != NULL ? config_take_string_ownership(r->config, value_canonicalise_cidr(ip)) : NULL);
+    add_attribute(r, node, element, "interface", interface);
     return true;
 }
 
-/* Returns NULL if there is no valid label. Older kernels and ifconfig need the interface's name in
- * it, and the colon. */
-static char *read_label(const struct reader *r, const xmlNode *node, const char *interface)
+/* Returns the address's label, or NULL if it has no valid one. Older kernels and ifconfig require a
+ * label to begin with the interface name and a colon. */
+static char *read_address_label(const struct reader *r, const xmlNode *node, const char *interface)
 {
     static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:";
-    char *label = attribute_text(r, node, "label");
+    char *label = attribute_get_text(r, node, "label");
     size_t len = interface != NULL ? strlen(interface) : 0;
 
     if (label != NULL && (len == 0 || strncmp(label, interface, len) != 0 || label[len] != ':' ||
                           strlen(label) >= IF_NAMESIZE || label[strspn(label, allowed)] != '\0')) {
-        attribute_report_wrong(
+        attribute_report_invalid(
             r, node, "label", label,
-            "the interface's name, a colon and a word, like eth0:mail, at most 15 characters");
-        free(label);
+            "an address label: the interface's name, a colon and a word, like eth0:mail, at most "
+            "15 characters");
         return NULL;
     }
     return label;
 }
 
-/* ip= is a list, separated by blanks or commas. Each item becomes an element of its own. */
-static void read_address(const struct reader *r, const xmlNode *node, struct config_group *group)
+/* Reads <address>, whose ip= is a list separated by spaces or commas, as one resource per item. */
+static void read_floating_address_element(
+    const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    char *list = attribute_text(r, node, "ip"), *rest = NULL;
-    char *interface = attribute_checked(r, node, "interface", value_interface);
-    const char *ip = list != NULL ? strtok_r(list, ", ", &rest) : NULL, *wants;
-    char *label = read_label(r, node, interface);
+    char *list = attribute_get_text(r, node, "ip"), *rest = NULL;
+    char *interface = attribute_get_validated_text(r, node, "interface", value_is_interface_name);
+    const char *ip = list != NULL ? strtok_r(list, ", ", &rest) : NULL, *expected;
+    char *label = read_address_label(r, node, interface);
 
     if (ip == NULL) {
-        add_address(r, node, group, NULL, interface);
+        add_floating_address(r, node, group, NULL, interface);
     }
     for (; ip != NULL; ip = strtok_r(NULL, ", ", &rest)) {
-        if (!value_prefixed(ip, &wants)) {
-            attribute_report_wrong(r, node, "ip", ip, wants);
-        } else if (!add_address(r, node, group, ip, interface)) {
+        if (!value_is_host_ip_with_prefix(ip, &expected)) {
+            attribute_report_invalid(r, node, "ip", ip, expected);
+        } else if (!add_floating_address(r, node, group, ip, interface)) {
             break;
         } else if (label != NULL && strchr(ip, ':') == NULL) { /* IPv6 has no labels. */
-            add_attribute(
-                r, node, &group->resource[group->n_resources - 1], "label", strdup(label));
+            add_attribute(r, node, &group->resource[group->n_resources - 1], "label", label);
         }
     }
-    free(label);
-    free(list);
-    free(interface);
 }
 
-const char *resources_default_address(
+const char *resources_set_default_address(
     const struct reader *r, const xmlNode *node, struct config_group *group, const char *ip)
 {
     struct site_element *first;
 
     if (group->n_addresses == 0) {
-        add_address(r, node, group, NULL, NULL);
+        add_floating_address(r, node, group, NULL, NULL);
     }
-    for (first = group->resource; !is_address(first); first++) {
+    for (first = group->resource; !is_address_element(first); first++) {
     }
-    if (site_attribute(first, "ip") == NULL) {
-        char *prefixed = text_format("%s/%d", ip, strchr(ip, ':') != NULL ? 128 : 32);
+    if (site_get_element_attribute(first, "ip") == NULL) {
+        char *prefixed = text_format_alloc("%s/%d", ip, strchr(ip, ':') != NULL ? 128 : 32);
 
-        add_attribute(r, node, first, "ip", value_canonical(prefixed));
+        add_attribute(
+            r, node, first, "ip",
+            config_take_string_ownership(r->config, value_canonicalise_cidr(prefixed)));
         free(prefixed);
     }
-    return site_attribute(first, "ip");
+    return site_get_element_attribute(first, "ip");
 }
 
-void resources_list_addresses(struct config_group *group)
+void resources_build_floating_ip_array(struct config *config, struct config_group *group)
 {
+    size_t size = ((size_t)group->n_addresses + 1) * sizeof group->address[0];
     int count = 0;
 
-    group->address = memory_zeroed((size_t)group->n_addresses + 1, sizeof group->address[0]);
+    group->address = memset(config_realloc_owned_memory(config, NULL, size), 0, size);
     for (int i = 0; i < group->n_resources; i++) {
         const struct site_element *element = &group->resource[i];
 
-        if (is_address(element)) {
-            group->address[count++] = (struct site_address){
-                site_attribute(element, "ip"), site_attribute(element, "interface"), element->line};
+        if (is_address_element(element)) {
+            group->address[count++] = (struct site_floating_ip){
+                site_get_element_attribute(element, "ip"),
+                site_get_element_attribute(element, "interface"), element->line};
         }
     }
     group->floating = group->address[0].ip;
     group->interface = group->address[0].interface;
 }
 
-/* ---- The lists ---- */
+/* ---- Lists of resources, requirements and fences ---- */
 
 void resources_parse(const struct reader *r, const xmlNode *node, struct config_group *group)
 {
-    for (const xmlNode *child = attribute_next_element(node->children); child != NULL;
-         child = attribute_next_element(child->next)) {
-        if (attribute_element_is(child, "address")) {
-            read_address(r, child, group);
+    const xmlNode *child = NULL;
+
+    while ((child = xml_next_child(node, child, NULL)) != NULL) {
+        if (xml_is_element(child, "address")) {
+            read_floating_address_element(r, child, group);
         } else if (group->n_resources - group->n_addresses < SITE_RESOURCES_MAX) {
-            read_element(r, child, &group->resource, &group->n_resources);
+            read_resource_element(r, child, &group->resource, &group->n_resources);
         } else {
-            report_add(
+            report_add_error(
                 r->report, BATON_LIMIT, r->file, xml_line(child),
                 "a group has at most %d resources besides its addresses: remove some",
                 SITE_RESOURCES_MAX);
@@ -225,44 +225,15 @@ void resources_parse(const struct reader *r, const xmlNode *node, struct config_
     }
 }
 
-void resources_read_element(
+void resources_read_fence_or_require(
     const struct reader *r, const xmlNode *node, struct site_element **list, int *count)
 {
     if (*count == SITE_RESOURCES_MAX) {
-        report_add(
+        report_add_error(
             r->report, BATON_LIMIT, r->file, xml_line(node),
-            "a group has at most %d <%s>: remove some", SITE_RESOURCES_MAX,
+            "a group has at most %d <%s> elements: remove some", SITE_RESOURCES_MAX,
             (const char *)node->name);
         return;
     }
-    read_element(r, node, list, count);
-}
-
-static void free_pairs(const struct world_pair *pair, int count)
-{
-    for (int i = 0; i < count; i++) {
-        free_const(pair[i].name);
-        free_const(pair[i].value);
-    }
-    free_const(pair);
-}
-
-static void free_elements(struct site_element *element, int count)
-{
-    for (int i = 0; i < count; i++) {
-        free_const(element[i].tag);
-        free_const(element[i].file);
-        free_pairs(element[i].attribute, element[i].n_attributes);
-        free_pairs(element[i].setting, element[i].n_settings);
-        free_pairs(element[i].host, element[i].n_hosts);
-    }
-    free(element);
-}
-
-void resources_free(struct config_group *group)
-{
-    free_elements(group->resource, group->n_resources);
-    free_elements(group->requirement, group->n_requirements);
-    free_elements(group->fence, group->n_fences);
-    free(group->address);
+    read_resource_element(r, node, list, count);
 }

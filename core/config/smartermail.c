@@ -1,5 +1,5 @@
-/* SmarterMail's failoverConfig.xml. Its root, nesting and namespace are not known: three
- * elements are found by their local names, wherever they are. */
+/* Parses SmarterMail's failoverConfig.xml. Its root element, nesting and namespace are unknown, so
+ * the three settings are found by local name at any depth. */
 #include "config/read.h"
 
 #include "config/xml/value.h"
@@ -17,14 +17,14 @@ enum setting {
 };
 
 struct found {
-    char *value[SETTINGS]; /* trimmed; NULL: not there */
+    char *value[SETTINGS]; /* trimmed text of each setting; NULL if missing or empty */
     int line[SETTINGS];
 };
 
 static const char *const names[SETTINGS] = {
     "SharedSystemFilesPath", "FailoverIPAddress", "IsEnabled"};
 
-static char *trimmed(const xmlNode *node)
+static char *copy_trimmed_text(const xmlNode *node)
 {
     xmlChar *content = xmlNodeGetContent(node);
     const char *text = content != NULL ? (const char *)content : "";
@@ -36,12 +36,12 @@ static char *trimmed(const xmlNode *node)
     while (len > 0 && strchr(" \t\r\n", text[len - 1]) != NULL) {
         len--;
     }
-    copy = strndup(text, len);
+    copy = len > 0 ? strndup(text, len) : NULL;
     xmlFree(content);
     return copy;
 }
 
-static void failover_take(
+static void store_smartermail_setting(
     const xmlNode *node, const char *file, struct found *found, struct report *report)
 {
     int i;
@@ -51,24 +51,25 @@ static void failover_take(
             continue;
         }
         if (found->line[i] != 0) {
-            report_add(
+            report_add_error(
                 report, BATON_INVALID, file, xml_line(node),
-                "<%s> is there twice (first in line %d): keep one", names[i], found->line[i]);
+                "<%s> appears twice (first in line %d): keep one", names[i], found->line[i]);
             return;
         }
         found->line[i] = xml_line(node);
-        found->value[i] = trimmed(node);
+        found->value[i] = copy_trimmed_text(node);
     }
 }
 
-/* In the order of the document, without recursion: its depth is not ours. */
-static void search(const xmlDoc *doc, const char *file, struct found *found, struct report *report)
+/* Collects SmarterMail's settings from the XML without recursion: the depth is untrusted. */
+static void find_settings(
+    const xmlDoc *doc, const char *file, struct found *found, struct report *report)
 {
     const xmlNode *node = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc);
 
     while (node != NULL) {
         if (node->type == XML_ELEMENT_NODE) {
-            failover_take(node, file, found, report);
+            store_smartermail_setting(node, file, found, report);
         }
         if (node->type == XML_ELEMENT_NODE && node->children != NULL) {
             node = node->children;
@@ -82,56 +83,45 @@ static void search(const xmlDoc *doc, const char *file, struct found *found, str
     }
 }
 
-static bool is_set(const struct found *found, enum setting setting)
-{
-    return found->value[setting] != NULL && found->value[setting][0] != '\0';
-}
-
-/* Frees `doc`, which is NULL if it could not be read. */
-static bool read_document(
+/* Validates SmarterMail's settings, and frees `doc`. Returns false on error or a NULL `doc`. */
+static bool extract_smartermail_settings(
     xmlDoc *doc, const char *file, struct config_failover *out, struct report *report)
 {
     struct found found = {{NULL}, {0}};
     int before = report->count + report->more;
-    const char *wants;
-    int i;
+    const char *expected;
 
     memset(out, 0, sizeof *out);
     if (doc == NULL) {
         return false;
     }
-    search(doc, file, &found, report);
+    find_settings(doc, file, &found, report);
     xmlFreeDoc(doc);
     if (found.line[SHARED] == 0 && found.line[ADDRESS] == 0 && found.line[ENABLED] == 0) {
-        report_add(
+        report_add_error(
             report, BATON_INVALID, file, 0,
             "has no SharedSystemFilesPath, FailoverIPAddress or IsEnabled: is it SmarterMail's "
             "failoverConfig.xml?");
     }
-    if (is_set(&found, ADDRESS) && !value_address(found.value[ADDRESS], &wants)) {
-        report_add(
+    if (found.value[ADDRESS] != NULL &&
+        !value_is_unicast_ip_address(found.value[ADDRESS], &expected)) {
+        report_add_error(
             report, BATON_INVALID, file, found.line[ADDRESS], "FailoverIPAddress \"%s\" must be %s",
-            found.value[ADDRESS], wants);
+            found.value[ADDRESS], expected);
     }
     out->is_enabled = true;
-    out->has_enabled = is_set(&found, ENABLED);
-    if (is_set(&found, ENABLED)) {
+    out->has_enabled = found.value[ENABLED] != NULL;
+    if (out->has_enabled) {
         out->is_enabled = strcasecmp(found.value[ENABLED], "true") == 0;
         if (!out->is_enabled && strcasecmp(found.value[ENABLED], "false") != 0) {
-            report_add(
+            report_add_error(
                 report, BATON_INVALID, file, found.line[ENABLED],
                 "IsEnabled \"%s\" must be True or False", found.value[ENABLED]);
         }
     }
-    if (is_set(&found, SHARED)) {
-        out->shared_system_files_path = strdup(found.value[SHARED]);
-    }
-    if (is_set(&found, ADDRESS)) {
-        out->failover_ip_address = strdup(found.value[ADDRESS]);
-    }
-    for (i = 0; i < SETTINGS; i++) {
-        free(found.value[i]);
-    }
+    out->shared_system_files_path = found.value[SHARED];
+    out->failover_ip_address = found.value[ADDRESS];
+    free(found.value[ENABLED]);
     if (report->count + report->more != before) {
         smartermail_fini(out);
         return false;
@@ -141,10 +131,10 @@ static bool read_document(
 
 bool smartermail_read(const char *file, struct config_failover *out, struct report *report)
 {
-    return read_document(xml_read(file, report), file, out, report);
+    return extract_smartermail_settings(xml_read(file, report), file, out, report);
 }
 
-static size_t without_slashes(const char *path, size_t len, const char *slashes)
+static size_t trim_trailing_slashes(const char *path, size_t len, const char *slashes)
 {
     while (len > 0 && strchr(slashes, path[len - 1]) != NULL) {
         len--;
@@ -152,18 +142,18 @@ static size_t without_slashes(const char *path, size_t len, const char *slashes)
     return len;
 }
 
-char *smartermail_share(const char *system_files)
+char *smartermail_derive_share_path(const char *system_files)
 {
     static const char service[] = "Service";
     bool is_unc = strncmp(system_files, "\\\\", 2) == 0;
     const char *slashes = is_unc ? "\\/" : "/";
-    size_t len = without_slashes(system_files, strlen(system_files), slashes);
+    size_t len = trim_trailing_slashes(system_files, strlen(system_files), slashes);
     size_t at = len > strlen(service) ? len - strlen(service) : 0;
-    size_t above = without_slashes(system_files, at, slashes);
-    /* Windows does not look at the case of letters. */
+    size_t above = trim_trailing_slashes(system_files, at, slashes);
+    /* Windows paths are case-insensitive. */
     bool is_service = is_unc ? strncasecmp(system_files + at, service, strlen(service)) == 0
                              : strncmp(system_files + at, service, strlen(service)) == 0;
-    /* Above \\NAS01\Service is a server, and no share. */
+    /* In \\NAS01\Service, "Service" is the share itself and must not be removed. */
     bool is_share = !is_unc || 2 + strcspn(system_files + 2, slashes) < above;
 
     if (is_service && above > 0 && above < at && is_share) {
@@ -179,15 +169,15 @@ void smartermail_fini(struct config_failover *failover)
     memset(failover, 0, sizeof *failover);
 }
 
-enum baton_err config_parse_failover(
+enum baton_err config_parse_smartermail_xml(
     const char *text, size_t len, struct config_failover *out, struct baton_error *error)
 {
     static const char file[] = "failoverConfig.xml";
     struct report report = {0};
     enum baton_err err;
 
-    read_document(xml_parse(text, len, file, &report), file, out, &report);
-    err = report_end(&report, error);
+    extract_smartermail_settings(xml_parse(text, len, file, &report), file, out, &report);
+    err = report_join_errors(&report, error);
     report_fini(&report);
     return err;
 }

@@ -1,19 +1,19 @@
-#include "config/winrm.h"
+/* Reads and checks <winrm>, the connection settings of a Windows node. */
+#include "config/xml/attribute.h"
 
 #include "config/xml/value.h"
 #include "config/xml/xml.h"
 
 #include <ctype.h>
-#include <stdlib.h>
-#include <string.h>
 
-#define FINGERPRINT_DIGITS 64 /* SHA-256 */
+#define FINGERPRINT_DIGITS 64 /* hex digits of a SHA-256 hash */
 
-/* With or without colons, in either case; as 64 small digits. NULL, reported, where it is none. */
-static char *take_fingerprint(const struct reader *r, const xmlNode *node)
+/* Returns fingerprint= as 64 lower-case hex digits; the input may have colons and upper case.
+ * Returns NULL if the attribute is missing, or invalid (which is reported). */
+static char *read_fingerprint(const struct reader *r, const xmlNode *node)
 {
-    char *text = attribute_text(r, node, "fingerprint"), *to = text;
-    const char *from = text;
+    const char *text = attribute_get_text(r, node, "fingerprint"), *from = text;
+    char *digits = config_copy_text(r->config, text), *to = digits;
 
     if (text == NULL) {
         return NULL;
@@ -23,41 +23,41 @@ static char *take_fingerprint(const struct reader *r, const xmlNode *node)
             *to++ = (char)tolower((unsigned char)*from);
         }
     }
-    if (*from != '\0' || to - text != FINGERPRINT_DIGITS) {
-        attribute_report_wrong(
-            r, node, "fingerprint", from,
+    if (*from != '\0' || to - digits != FINGERPRINT_DIGITS) {
+        attribute_report_invalid(
+            r, node, "fingerprint", text,
             "the SHA-256 of the certificate, 64 hexadecimal digits (openssl x509 -noout -sha256 "
             "-fingerprint)");
-        free(text);
         return NULL;
     }
     *to = '\0';
-    return text;
+    return digits;
 }
 
-static void check_auth(const struct reader *r, const struct config_node *node, const xmlChar *tag)
+static void check_winrm_auth_settings(
+    const struct reader *r, const struct config_node *node, const xmlChar *tag)
 {
     const char *wrong = NULL;
 
     if (node->winrm.auth == CONFIG_BASIC && node->winrm.secret == NULL) {
         wrong = "auth=\"basic\" needs password=\"…\", the name of a <secret>";
     } else if (node->winrm.auth == CONFIG_BASIC && node->winrm.keytab != NULL) {
-        wrong = "a keytab is for auth=\"negotiate\"";
+        wrong = "a keytab can only be used with auth=\"negotiate\"";
     } else if (
         node->winrm.auth == CONFIG_NEGOTIATE &&
         (node->winrm.secret == NULL) == (node->winrm.keytab == NULL)) {
         wrong = "auth=\"negotiate\" needs one of password=\"…\" (a <secret>) and keytab=\"…\"";
     } else if (node->winrm.ca_file != NULL && node->winrm.fingerprint != NULL) {
-        wrong = "ca and fingerprint both say whom to trust: keep one";
+        wrong = "ca and fingerprint are alternative ways to verify the server: keep one";
     }
     if (wrong != NULL) {
-        report_add(
+        report_add_error(
             r->report, BATON_INVALID, r->file, node->line, "<winrm> of %s \"%s\": %s",
             (const char *)tag, node->name != NULL ? node->name : "?", wrong);
     }
 }
 
-static enum config_winrm_scheme scheme_of(const struct config_node *node)
+static enum config_winrm_scheme choose_url_scheme(const struct config_node *node)
 {
     if (node->winrm.auth == CONFIG_BASIC || node->winrm.ca_file != NULL ||
         node->winrm.fingerprint != NULL || node->winrm.port == CONFIG_WINRM_HTTPS_PORT) {
@@ -74,47 +74,41 @@ int winrm_port(const struct config_node *node)
     return CONFIG_WINRM_HTTPS_PORT;
 }
 
-void winrm_read(const struct reader *r, const xmlNode *node, struct config_node *to)
+void winrm_read_xml_element(const struct reader *r, const xmlNode *node, struct config_node *to)
 {
     static const char *const auth[] = {"negotiate", "basic"};
-    int word = attribute_word(node, "auth", auth, 2);
+    int word = attribute_get_choice(node, "auth", auth, 2);
 
     to->winrm.auth = word == 1 ? CONFIG_BASIC : CONFIG_NEGOTIATE;
-    attribute_replace(&to->winrm.user, attribute_text(r, node, "user"));
-    attribute_replace(&to->winrm.secret, attribute_checked(r, node, "password", value_name));
-    attribute_replace(&to->winrm.keytab, attribute_file(r, node, "keytab", FILES_SECRET));
-    to->winrm.port = (int)attribute_number(r, node, "port", 1, 65535, 0);
-    attribute_replace(&to->winrm.ca_file, attribute_file(r, node, "ca", FILES_TRUSTED));
-    attribute_replace(&to->winrm.fingerprint, take_fingerprint(r, node));
-    to->winrm.scheme = scheme_of(to);
-    attribute_replace(&to->winrm.host, attribute_checked(r, node, "host", value_host));
-    check_auth(r, to, node->parent->name);
+    attribute_assign_if_not_null(&to->winrm.user, attribute_get_text(r, node, "user"));
+    attribute_assign_if_not_null(
+        &to->winrm.secret, attribute_get_validated_text(r, node, "password", value_is_name));
+    attribute_assign_if_not_null(
+        &to->winrm.keytab, attribute_get_trusted_file_path(r, node, "keytab", TRUST_SECRET));
+    to->winrm.port = (int)attribute_get_number(r, node, "port", 1, 65535, 0);
+    attribute_assign_if_not_null(
+        &to->winrm.ca_file, attribute_get_trusted_file_path(r, node, "ca", TRUST_FILE));
+    attribute_assign_if_not_null(&to->winrm.fingerprint, read_fingerprint(r, node));
+    to->winrm.scheme = choose_url_scheme(to);
+    attribute_assign_if_not_null(
+        &to->winrm.host, attribute_get_validated_text(r, node, "host", value_is_host_name_or_ip));
+    check_winrm_auth_settings(r, to, node->parent->name);
 }
 
-static bool has_secret(const struct config *config, const char *name)
-{
-    for (int i = 0; i < config->n_secrets; i++) {
-        if (config->secret[i].name != NULL && strcmp(config->secret[i].name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void check_secret(
+static void check_secret_is_defined(
     const struct config *config, struct report *report, const char *file, int line,
     const char *element, const char *of, const char *secret)
 {
-    if (secret != NULL && !has_secret(config, secret)) {
-        report_add(
+    if (secret != NULL && names_find(NAMES_OF(config->secret, config->n_secrets), secret) < 0) {
+        report_add_error(
             report, BATON_INVALID, file, line,
-            "%s \"%s\": there is no <secret name=\"%s\">: add it, it names the file with the "
+            "%s \"%s\": there is no <secret name=\"%s\">: add one that names the file with the "
             "password",
             element, of != NULL ? of : "?", secret);
     }
 }
 
-static void check_share_login(
+static void check_smb_share_login(
     const struct config *config, struct report *report, const struct config_group *group)
 {
     const char *wrong = NULL;
@@ -126,42 +120,32 @@ static void check_share_login(
             "user and password are for a share of Windows nodes, like \\\\NAS\\mail: remove them";
     }
     if (wrong != NULL) {
-        report_add(
+        report_add_error(
             report, BATON_INVALID, group->file, group->line, "<share> of group \"%s\": %s",
             group->name != NULL ? group->name : "?", wrong);
     }
-    check_secret(
+    check_secret_is_defined(
         config, report, group->file, group->line, "<share> of group", group->name,
         group->share_secret);
 }
 
-void winrm_check(const struct config *config, struct report *report)
+void winrm_check_credentials_config(const struct config *config, struct report *report)
 {
     for (int g = 0; g < config->n_groups; g++) {
-        check_share_login(config, report, &config->group[g]);
+        check_smb_share_login(config, report, &config->group[g]);
         for (int n = 0; n < config->group[g].n_nodes; n++) {
             const struct config_node *node = &config->group[g].node[n];
 
-            check_secret(
+            check_secret_is_defined(
                 config, report, config->group[g].file, node->line, "<winrm> of node", node->name,
                 node->winrm.secret);
         }
         for (int h = 0; h < config->group[g].n_hosts; h++) {
             const struct config_node *host = &config->group[g].host[h];
 
-            check_secret(
+            check_secret_is_defined(
                 config, report, config->group[g].file, host->line, "<winrm> of host", host->name,
                 host->winrm.secret);
         }
     }
-}
-
-void winrm_fini(struct config_node *node)
-{
-    free(node->winrm.user);
-    free(node->winrm.secret);
-    free(node->winrm.keytab);
-    free(node->winrm.ca_file);
-    free(node->winrm.fingerprint);
-    free(node->winrm.host);
 }

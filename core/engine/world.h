@@ -1,28 +1,25 @@
-/* The one door from Baton to anything outside itself.
+/* The engine's only interface to I/O: clocks, random numbers, network, processes, addresses, hooks,
+ * key-value store, guardian, journal and log.
  *
- * Time, random, network, processes, addresses, hooks, lease store, guardian, journal and log
- * are reached through this table and nowhere else. Behind it are the live world (libevent, libcurl,
- * netlink, processes), the simulated one (virtual clock, modelled nodes), and the shadow one
- * (live, but what would change anything is not made). Whoever holds a `struct world *` does
- * not know which it is.
+ * There are three implementations: the live world (libevent, libcurl, netlink, processes), the
+ * simulated world (virtual clock, modelled nodes), and the shadow world (live, but requests that
+ * would change anything are not executed). Callers can't tell which one they use.
  *
- * A request is started and completes later. Rules that every world keeps:
+ * Requests are asynchronous. Every implementation follows these rules:
  *
- *  - `start` copies what it needs from the request before it returns.
- *  - `done` is never called from within `start` or `cancel`. It is called exactly once
- *    for each started request that was not cancelled, and never after a cancel.
- *  - A request always ends: at the latest `timeout_ms` after its start it completes
- *    with WORLD_UNKNOWN or WORLD_FAIL (see below) and everything it used is gone: socket
- *    closed, process group killed and reaped. Only what a server would punish if it were cut short
- *    goes on in the background: a login by ssh, and the QUIT of an SMTP session.
- *  - What a completion carries (text, output) is valid during the call of `done` only.
- *  - Nothing blocks, name look-ups included.
+ *  - `start` copies the data that it needs from the request before it returns.
+ *  - `done` is never called from within `start` or `cancel`. It is called exactly once for each
+ *    started request that was not cancelled, and never after a cancel.
+ *  - At the latest `timeout_ms` after its start, a request completes with WORLD_UNKNOWN or
+ *    WORLD_FAIL, its socket is closed, and its process group is killed and reaped. Only an ssh
+ *    login and the QUIT of an SMTP session continue in the background, because servers penalise
+ *    clients that abort them.
+ *  - The strings and buffers of a result are valid only during the call of `done`.
+ *  - No function blocks, not even for name resolution.
  *
- * Unknown is not failed. WORLD_FAIL means: it was asked, and the answer is no — refused,
- * silent until the deadline, wrong banner, exit code not 0. WORLD_UNKNOWN means: it
- * could not be asked — no route of our own, no descriptor left, name not resolved, ssh
- * itself failed, a script that did not end in time.
- */
+ * WORLD_FAIL is a negative result: connection refused, no reply before the deadline, wrong banner,
+ * non-zero exit code. WORLD_UNKNOWN means that there is no result: no local route, no free file
+ * descriptor, name not resolved, ssh itself failed, or a script timed out. */
 #ifndef BATON_ENGINE_WORLD_H
 #define BATON_ENGINE_WORLD_H
 
@@ -38,98 +35,105 @@
 struct world;
 
 enum world_kind {
-    WORLD_SLEEP = 0, /* ends WORLD_OK after timeout_ms */
-    WORLD_TCP,       /* connect; optionally expect the start of what the server says */
+    WORLD_SLEEP = 0, /* completes with WORLD_OK after timeout_ms */
+    WORLD_TCP,       /* connects, and optionally checks the server's first line */
     WORLD_PING,      /* an ICMP echo */
-    WORLD_MAIL,      /* smtp, imap, pop3: banner, greeting (EHLO, CAPABILITY, CAPA), end */
+    WORLD_MAIL,      /* SMTP, IMAP, POP3: reads the banner, sends EHLO, CAPABILITY or CAPA, quits */
     WORLD_HTTP,
-    WORLD_EXEC,          /* a program, on the controller or on a node through its transport */
-    WORLD_ADDRESS,       /* a floating address on a node, by netlink or by its `ip` */
-    WORLD_HOOK,          /* all programs in hooks/EVENT.d, in order of their names */
-    WORLD_SSH,           /* does a node's sshd answer on the connection that its commands use? */
-    WORLD_STORE,         /* one call to the lease store */
-    WORLD_PEER,          /* the Baton of another node, asked directly */
-    WORLD_GUARD,         /* this node's guardian */
-    WORLD_FENCING_TOKEN, /* what a node remembers of the last epoch that anybody granted */
-    WORLD_PROCESS,       /* the end of a process, on the machine that asks */
-    /* These two only the front of engine/lease/protocol/client.h takes. It makes calls of them. */
-    WORLD_LEASE, /* the baton of a group with a batond on every node */
-    WORLD_POOL,  /* groups that several controllers share */
+    WORLD_EXEC,          /* runs a program on the controller, or on a node by its transport */
+    WORLD_ADDRESS,       /* manages a floating address on a node, by netlink or `ip` */
+    WORLD_HOOK,          /* runs all programs in hooks/EVENT.d, sorted by name */
+    WORLD_SSH,           /* checks that a node's sshd replies on the connection for commands */
+    WORLD_STORE,         /* one request to the key-value store (etcd) */
+    WORLD_PEER,          /* a direct request to or from the batond of another node */
+    WORLD_GUARD,         /* a request to this node's guardian */
+    WORLD_FENCING_TOKEN, /* reads or writes the fencing token that is stored on a node */
+    WORLD_PROCESS,       /* waits for a local process to exit */
+    /* The lease client (lease/protocol/client.h) translates the next two kinds into etcd
+     * requests. */
+    WORLD_LEASE, /* the lease of a group in peer mode */
+    WORLD_POOL,  /* the etcd state of groups that several controllers share */
 };
 
-/* What is asked of the lease store. OK: it is so, or was done in one transaction. FAIL: the
- * store says no; what it has instead is in the detail. UNKNOWN: no answer of the store; what
- * was asked may have been done all the same. */
+/* Operations on a group's lease. WORLD_OK: the condition holds, or the transaction was committed.
+ * WORLD_FAIL: the store rejected the operation, and the detail describes its actual state.
+ * WORLD_UNKNOWN: the store did not reply; the operation may still have taken effect. */
 enum world_lease_op {
-    WORLD_LEASE_RENEW = 0, /* keep this Baton's lease of the group alive, `ttl_ms` from now. The
-                              first of a run takes up the lease that the baton is bound to, where
-                              it names this node; or makes one. FAIL: the lease was gone, and with
-                              it the baton and what was published; there is a new one now */
-    WORLD_LEASE_WATCH,     /* ends OK as soon as the store has something newer than revision
-                              `seen` (at once where that is 0), with `snapshot`; UNKNOWN at the
-                              deadline,     which says only that nothing was new or the store is out of
-                              reach:     `code` is 0 where it answered, else -1 */
-    WORLD_LEASE_ACQUIRE,   /* nobody has the baton and the last epoch is `epoch` - 1: take it. Every
-                              earlier grant of this epoch is excluded by the transaction */
-    WORLD_LEASE_PASS,      /* this one has it with `epoch` - 1 and `to` has a live lease: now `to`
-                              has it, bound to its lease, with `epoch` */
-    WORLD_LEASE_RELEASE,   /* this one has it with `epoch`: now nobody does. The epoch stays */
-    WORLD_LEASE_PUBLISH,   /* `member`, for as long as the lease lives */
-    WORLD_LEASE_VERIFY,    /* is what was published last still there? Makes no new revision. With
-                              `try_write` it also finds out whether the store accepts writes */
-    WORLD_LEASE_PAUSE, /* `why` not NULL: the group is paused, for all; NULL: no more. A lower epoch
-                          in the store is raised to `epoch` */
-    WORLD_LEASE_FORWARD,    /* put `forwarded`; its id is the revision that it gets, in `value` */
-    WORLD_LEASE_ANSWER,     /* put `answer`, and the forwarded command of that id is gone */
-    WORLD_LEASE_STRIKE_OUT, /* `to` is gone for good: no change of the configuration waits for it */
+    /* Extends this daemon's lease to `ttl_ms` from now. The first renewal after a start reuses the
+     * lease of the owner key if that names this node, else creates a lease. FAIL: the lease had
+     * expired, with ownership and the published state, and a new one was created. */
+    WORLD_LEASE_RENEW = 0,
+    /* Completes with OK and the group's keys once etcd is newer than revision `seen` (immediately
+     * if `seen` is 0). On timeout: UNKNOWN, with `code` 0 if etcd replied but had no changes, or -1
+     * if etcd was unreachable. */
+    WORLD_LEASE_WATCH,
+    /* Makes this node the owner, if there is none and the last epoch is `epoch` - 1. The
+     * transaction ensures that an epoch is granted only once. */
+    WORLD_LEASE_ACQUIRE,
+    /* Transfers ownership from this node (at `epoch` - 1) to `to` (at `epoch`), and binds it to the
+     * lease of `to`, which must be live. */
+    WORLD_LEASE_PASS,
+    WORLD_LEASE_RELEASE, /* Gives up this node's ownership at `epoch`; the epoch stays. */
+    WORLD_LEASE_PUBLISH, /* Stores this node's state in etcd until the lease expires. */
+    /* Checks that the last published state is still stored, without creating a revision. With
+     * `try_write`, also checks that the store accepts writes. */
+    WORLD_LEASE_VERIFY,
+    /* Pauses the group on all nodes, or resumes it if `why` is NULL. A lower epoch in the store is
+     * raised to `epoch`. */
+    WORLD_LEASE_PAUSE,
+    WORLD_LEASE_FORWARD,    /* Stores a command for another node; returns its id in `value`. */
+    WORLD_LEASE_ANSWER,     /* Stores a forwarded command's result, and deletes the command. */
+    WORLD_LEASE_STRIKE_OUT, /* Marks the node `to` as removed from the configuration for good. */
 };
 
-/* A ping sends so many, evenly until its deadline, while none has come back: one lost packet says
- * nothing. */
+/* Maximum number of echo requests per ping, spread evenly over its timeout, so that one lost packet
+ * is not a failure. */
 #define WORLD_ECHOES 3
 
-/* What is asked of the Baton of another node, over mutual TLS. */
+/* Requests between the daemons of two nodes, over mutual TLS. */
 enum world_peer_op {
-    WORLD_PEER_ASK = 0, /* "do you not serve, and will you not take the baton for `consent_ms`,
-                           while `owner` has it with `epoch`?" OK: so it is, and consent is given
-                           from when it was asked. FAIL: no. UNKNOWN: no answer */
-    WORLD_PEER_LISTEN,  /* ends OK when one asks, with `question` */
-    WORLD_PEER_ANSWER,  /* to the question `ticket`: `yes`, and `why` */
+    /* Asks a peer for consent to serve without etcd: the peer confirms that it is not serving, and
+     * won't acquire the group for `consent_ms` while `owner` owns it at `epoch`. OK: consent given,
+     * counted from the time of the request. FAIL: refused. UNKNOWN: no reply. */
+    WORLD_PEER_ASK = 0,
+    /* Completes with OK and `question` when a peer asks to serve without etcd. */
+    WORLD_PEER_LISTEN,
+    WORLD_PEER_ANSWER, /* Tells the peer that asked (`ticket`) whether it may serve without etcd. */
 };
 
 enum world_guard_op {
-    WORLD_GUARD_ARM = 0, /* unless it is told otherwise before, the guardian stops the service at
-                            `until_ms`. OK: it has understood */
-    WORLD_GUARD_DISARM,  /* this node serves no more */
-    WORLD_GUARD_ASK,     /* OK: it is armed, until `value`; FAIL: it is not armed */
+    /* Makes the guardian stop the service at `until_ms`, unless it is re-armed or disarmed first.
+     * OK: the guardian has acknowledged. */
+    WORLD_GUARD_ARM = 0,
+    WORLD_GUARD_DISARM, /* Disarms the guardian, because this node no longer serves. */
+    WORLD_GUARD_ASK,    /* OK: the guardian is armed until `value`. FAIL: it is not armed. */
 };
 
-/* Asked of a node by the controller that acts on it. A fencing token is an epoch and the token that
- * was drawn for it, so that two controllers that grant the same epoch don't look alike. */
+/* Operations on the fencing token that a controller stores on a node. The token is an epoch and a
+ * random number, which distinguishes two controllers that grant the same epoch. */
 enum world_fencing_token_op {
-    WORLD_FENCING_TOKEN_READ =
-        0,                     /* OK: `fencing_token` is what is there, epoch 0 where nothing is */
-    WORLD_FENCING_TOKEN_WRITE, /* OK: `epoch` and `token` stand there now, and what stood there was
-                         older or the same. FAIL: newer, or another token; `fencing_token` says
-                         which. Atomic and durable */
-    WORLD_FENCING_TOKEN_TRY, /* as WRITE, in a file of its own: could the node keep a fencing token?
-                              */
+    WORLD_FENCING_TOKEN_READ = 0, /* OK: `fencing_token` is the stored token; epoch 0 if none */
+    /* Stores `epoch` and `token` atomically and durably. FAIL: the node has a newer epoch or a
+     * different token, returned in `fencing_token`. */
+    WORLD_FENCING_TOKEN_WRITE,
+    WORLD_FENCING_TOKEN_TRY, /* like WRITE, to a test file: checks that tokens can be stored */
 };
 
-/* What a controller that shares groups with others asks of the store. Outcomes as of
- * world_lease_op; texts are in the result's `out`. */
+/* etcd operations of a controller that shares groups with other controllers. Outcomes are as for
+ * world_lease_op; text is returned in the result's `out`. */
 enum world_pool_op {
-    /* Keep this controller's lease alive, `ttl_ms` from now; the first makes it. OK: `out` has who
-     * is there: a line each, the name, a blank and the `text` of the first. FAIL: the lease was
-     * gone, and with it all groups, and the next one makes another; or there is a controller of
-     * this name. */
+    /* Creates this controller's lease, or extends it to `ttl_ms` from now. OK: `out` has one line
+     * per registered controller: its name, a space and its `text`. FAIL: the lease has expired and
+     * all groups are lost (the next renewal creates a new lease), or the name is already in use. */
     WORLD_POOL_RENEW = 0,
-    WORLD_POOL_TAKE, /* nobody has the group, and now this one has: `out` is what was kept of
-                        it ("": nothing), `value` the revision of that. FAIL: `out` is who has it */
-    WORLD_POOL_KEEP, /* keep `text` of the group, which this one has, in the place of what has the
-                        revision `seen`; `value` is the new one. FAIL: it has it no more */
-    WORLD_POOL_GIVE, /* nobody has the group; what was kept of it, at `seen`, stays */
-    WORLD_POOL_END,  /* the lease is no more, and nobody has what this one had */
+    /* Acquires an unassigned group. OK: `out` is its saved state ("" if none) and `value` the
+     * revision of that state. FAIL: `out` names the controller that has the group. */
+    WORLD_POOL_ACQUIRE,
+    /* Replaces the group's saved state at revision `seen` with `text`; `value` is the new revision.
+     * FAIL: this controller no longer has the group. */
+    WORLD_POOL_SAVE,
+    WORLD_POOL_RELEASE, /* Releases the group; its saved state at revision `seen` stays. */
+    WORLD_POOL_END,     /* Revokes the lease, which releases all groups of this controller. */
 };
 
 enum world_mail_proto {
@@ -143,21 +147,21 @@ enum world_tls {
     WORLD_TLS
 };
 enum world_address_op {
-    WORLD_ADDRESS_ADD = 0,  /* add (an address that is there already is fine) and announce */
-    WORLD_ADDRESS_DELETE,   /* gone already is fine */
-    WORLD_ADDRESS_PRESENT,  /* WORLD_OK: there; WORLD_FAIL: not there */
-    WORLD_ADDRESS_ANNOUNCE, /* only if the node has it */
-    WORLD_ADDRESS_UNIQUE, /* WORLD_FAIL: another machine answers for it; `out` is its MAC address */
+    WORLD_ADDRESS_ADD = 0,  /* adds and announces the address; OK if it is already present */
+    WORLD_ADDRESS_DELETE,   /* removes the address; OK if it is already absent */
+    WORLD_ADDRESS_PRESENT,  /* WORLD_OK: the node has the address; WORLD_FAIL: it does not */
+    WORLD_ADDRESS_ANNOUNCE, /* announces the address, but only if the node has it */
+    WORLD_ADDRESS_UNIQUE,   /* WORLD_FAIL: another machine has the address; `out` is its MAC */
 };
 
-typedef void world_heard_fn(void *arg, const char *out, size_t len);
+typedef void world_output_fn(void *arg, const char *out, size_t len);
 
-struct world_hook_end { /* of one program */
-    const char *name;   /* "10-mail" */
-    bool said;          /* it ended by itself: `code` is its exit code */
+struct world_hook_end { /* the result of one hook program */
+    const char *name;   /* the program's file name, e.g. "10-mail" */
+    bool exited;        /* the program exited by itself, with exit code `code` */
     int code;
     int64_t took_us;
-    const char *detail; /* what went wrong, or "" */
+    const char *detail; /* error message, or "" */
     const char *out, *err;
 };
 typedef void world_hook_ended_fn(void *arg, const struct world_hook_end *end);
@@ -165,35 +169,41 @@ typedef void world_hook_ended_fn(void *arg, const struct world_hook_end *end);
 struct world_request {
     enum world_kind kind;
     int64_t timeout_ms;
-    int64_t patience_ms; /* TCP, MAIL, HTTP, SSH: who has taken the connection may answer for so
-                            long, if that is longer than timeout_ms */
-    const char *group;   /* whose node and login are meant; may be NULL if it names no node */
-    bool acts;   /* made by what is there to change something: a step or a remediation, not a
-                    probe, a look or a verification. The shadow world asks; others ignore it */
-    bool starts; /* made by a start or a remediation: on this machine it ends with who asked for it,
-                    or it could come to its end after another node has started */
+    /* TCP, MAIL, HTTP, SSH: time that a server gets to reply once it has accepted the connection,
+     * if longer than timeout_ms. */
+    int64_t response_timeout_ms;
+    const char *group; /* the group whose node is addressed; may be NULL if no node is */
+    /* The request comes from a start, stop, fence or other action, not from a probe, status check
+     * or verification. Only shadow (dry-run) mode uses this flag. */
+    bool acts;
+    /* The request comes from a start or a remediation. A local process of this kind is killed when
+     * its caller exits; otherwise it could finish after another node has started. */
+    bool starts;
     int64_t
-        order; /* when that began to which it belongs, by the world's clock: a server starts
-                  nothing that was ordered before the last order that it heard, and ends what of
-                  an older one still runs. So does a look, where nothing is under way. 0: none */
+        /* Start time (world clock) of the operation that made the request, or of the status check
+         * if none is running; 0: none. A node rejects requests that are older than the newest
+         * operation that it has seen, and terminates any that are still running. */
+        operation_ms;
     /* EXEC and ADDRESS over ssh: the login with which a resource was started, instead of the
      * configured one. The key is always the configured one. */
     struct {
-        const char *user; /* NULL: both are as configured; "": the default of ssh */
+        const char *user; /* NULL: use the configured user and sudo; "": ssh's default user */
         bool sudo;
     } login;
     union {
         struct {
-            const char *host; /* address or name */
+            const char *host; /* IP address or host name */
             int port;
-            const char *send; /* NULL, or bytes to send first; then an answer is required */
+            /* NULL, or bytes to send after connecting; a reply is then required */
+            const char *send;
             size_t send_len;
-            const char *expect; /* NULL, or what the first line must start with */
-            bool hold;          /* stay connected, whatever is said: FAIL as soon as the other end
-                                   lets go, OK at the deadline. `expect` is not asked */
+            const char *expect; /* NULL, or the required prefix of the server's first line */
+            /* Keeps the connection open, and ignores `expect` and all input. FAIL as soon as the
+             * server closes the connection, OK at the deadline. */
+            bool stay_connected;
         } tcp;
         struct {
-            const char *host; /* an address */
+            const char *host; /* an IP address, not a name */
         } ping;
         struct {
             const char *node;
@@ -203,8 +213,8 @@ struct world_request {
             enum world_tls tls;
             const char *host;
             int port;
-            bool verify;         /* check the certificate */
-            const char *ca_file; /* NULL: the system's */
+            bool verify;         /* verify the server's certificate */
+            const char *ca_file; /* NULL: use the system's CA store */
         } mail;
         struct {
             const char *method, *url;
@@ -213,45 +223,51 @@ struct world_request {
             size_t body_len;
             const struct world_pair *header;
             int n_headers;
-            int expect;        /* status wanted; 0: any below 400 */
+            int expect;        /* expected HTTP status; 0: any below 400 */
             const char *match; /* NULL, or a string that the body must contain */
             bool verify;
             const char *ca_file;
-            const char *secret;      /* NULL, or the name of a configured secret, sent as bearer */
-            const char *body_secret; /* NULL, or the name of one that takes the place of each
-                                        {{secret}} in the body, escaped as JSON text is */
-            size_t body_max;         /* of the answer; more is cut and marked */
-            const char *effect;      /* as of exec: the simulated world's */
-            const char *asks;        /* likewise */
+            const char *secret; /* NULL, or the name of the secret to send as bearer token */
+            /* NULL, or the name of a secret whose JSON-escaped value replaces each {{secret}} in
+             * the body */
+            const char *body_secret;
+            size_t body_max;    /* response size limit in bytes; the rest is truncated */
+            const char *effect; /* the change that the request makes; for the simulator */
+            const char *query;  /* the state that the request queries; for the simulator */
         } http;
         struct {
-            const char *node; /* NULL: on `host`, or on the controller itself */
-            const char *host; /* NULL, or the name of a <host> of a fence. The simulated world has
-                                 no such machine, and runs the command on the controller */
-            const char *const *argv; /* ends with NULL; no shell interprets the words */
-            /* Further environment variables. The value in `secret` is the name of a configured
-             * secret, which is replaced by stars in the output. */
+            const char *node; /* NULL: run on `host`, or on the controller itself */
+            /* NULL, or the name of a fence's <host>. The simulator does not model such hosts, and
+             * runs the command on the controller. */
+            const char *host;
+            const char *const *argv; /* NULL-terminated; not interpreted by a shell */
+            /* Additional environment variables. A value in `secret` is the name of a configured
+             * secret, which is masked with asterisks in the output. */
             const struct world_pair *env, *secret;
             int n_env, n_secrets;
             const char *input;
             size_t input_len;
-            size_t output_max;  /* of each stream; more is read and thrown away, marked */
-            const char *effect; /* NULL, or what it changes ("service.stop"): the simulated
-                                   world applies it to its model; others ignore it */
-            const char *asks;   /* NULL, or what it asks ("address.up"): the simulated world
-                                   answers by exit code; others ignore it */
-            bool fresh;         /* log in anew: a connection that is open may outlive the login */
-            bool share;         /* on Windows: it uses the group's share, and logs in there first */
-            bool urgent;        /* it gets a session before probes do, as a step does */
-            bool housekeeping;  /* it changes only what Baton keeps on the node, no resource */
-            bool confidential;  /* input and output are a file's content: no report may show them */
-            const char *progress;  /* NULL, or how its output tells how far it is ("rsync",
-                                      "robocopy"): for whoever shows it; worlds ignore it */
-            world_heard_fn *heard; /* NULL, or told of standard output as it comes, all of it,
-                                      until `done` or a cancel, but not from within `start`; may
-                                      not cancel. The result has it all the same, up to
-                                      output_max */
-            void *heard_arg;
+            size_t output_max; /* size limit per output stream; the rest is discarded */
+            /* NULL, or the change that the command makes ("service.stop"). The simulator applies
+             * this change to its model. */
+            const char *effect;
+            /* NULL, or the state that the command queries ("address.up"). The simulator replies
+             * with an exit code. */
+            const char *query;
+            /* use a new ssh login: an open connection may outlive the right to log in */
+            bool fresh;
+            bool share;        /* Windows: log in to the group's share before the command runs */
+            bool urgent;       /* the command gets a remote session ahead of waiting probes */
+            bool housekeeping; /* the command changes only Baton's own files, not a resource */
+            bool confidential; /* input and output are file contents, which reports must omit */
+            /* NULL, or the format of the command's progress output ("rsync", "robocopy"). For
+             * display only; worlds ignore it. */
+            const char *progress;
+            /* NULL, or a callback for all stdout as it arrives. It is not called from within
+             * `start` or after `done` or a cancel, and must not cancel the request. The result
+             * still contains the output, up to output_max. */
+            world_output_fn *on_output;
+            void *output_arg;
         } exec;
         struct {
             enum world_address_op op;
@@ -260,26 +276,27 @@ struct world_request {
         } address;
         struct {
             const char *event;
-            int64_t wall_ms;               /* when it happened; the fact TIME, RFC 3339 in UTC */
-            const struct world_pair *fact; /* BATON_* variables without the prefix */
+            int64_t wall_ms; /* time of the event; passed as BATON_TIME (RFC 3339, UTC) */
+            const struct world_pair *fact; /* the hook's environment variables, without BATON_ */
             int n_facts;
-            const char *json;           /* on standard input */
-            world_hook_ended_fn *ended; /* NULL, or told of each program as it ends; may not cancel
-                                         */
+            const char *json;           /* passed to each hook on stdin */
+            world_hook_ended_fn *ended; /* NULL, or called as each hook ends; must not cancel */
             void *ended_arg;
-        } hook; /* WORLD_FAIL: one said no (exit not 0); UNKNOWN: none could say */
+            /* WORLD_FAIL: a hook exited non-zero; WORLD_UNKNOWN: hooks did not run to their end */
+        } hook;
         struct {
-            struct kv_call *call; /* the world takes a reference of its own */
-            int64_t whole_ms;     /* of the request that it is a part of: for the sentence */
-        } store; /* OK: `answer`, and `out` is who gave it; a watch has news. FAIL: refused */
+            struct kv_call *call;     /* the etcd request; a reference is taken */
+            int64_t total_timeout_ms; /* timeout of the enclosing request, for error messages */
+            /* OK: etcd replied (`answer`; `out` is its URL) or a watch fired. FAIL: etcd refused */
+        } store;
         struct {
             enum world_lease_op op;
-            int64_t ttl_ms;                            /* RENEW */
-            int64_t seen;                              /* WATCH */
-            int64_t epoch;                             /* ACQUIRE, PASS, RELEASE, PAUSE */
-            const char *to;                            /* PASS, STRIKE_OUT */
-            enum group_move_kind how;                  /* ACQUIRE, PASS */
-            const char *why;                           /* ACQUIRE, PASS, PAUSE */
+            int64_t ttl_ms;           /* RENEW */
+            int64_t seen;             /* WATCH */
+            int64_t epoch;            /* used by the operations ACQUIRE, PASS, RELEASE, PAUSE */
+            const char *to;           /* PASS, STRIKE_OUT */
+            enum group_move_kind how; /* ACQUIRE, PASS */
+            const char *why;          /* ACQUIRE, PASS, PAUSE */
             const struct group_member *member;         /* PUBLISH */
             bool try_write;                            /* VERIFY */
             const struct forwarded_command *forwarded; /* FORWARD */
@@ -287,8 +304,8 @@ struct world_request {
         } lease;
         struct {
             enum world_peer_op op;
-            const char *node;          /* ASK: who is asked */
-            const char *owner;         /* ASK: who asks */
+            const char *node;          /* ASK: the peer that receives the request */
+            const char *owner;         /* ASK: the active node that sends the request */
             int64_t epoch, consent_ms; /* ASK */
             uint64_t ticket;           /* ANSWER */
             bool yes;                  /* ANSWER */
@@ -296,9 +313,9 @@ struct world_request {
         } peer;
         struct {
             enum world_guard_op op;
-            int64_t until_ms; /* of the world's clock */
+            int64_t until_ms; /* when the armed guardian stops the service (monotonic) */
             int64_t epoch;
-            const char *stop_list; /* ARM: see base/stop_list.h */
+            const char *stop_list; /* the guardian's stop commands; see base/stop_list.h */
         } guard;
         struct {
             enum world_fencing_token_op op;
@@ -307,39 +324,38 @@ struct world_request {
             uint64_t token;
         } fencing_token;
         struct {
-            const char *pid_file; /* begins with its number */
-            const char *asks;     /* as of exec, or NULL */
-            int port; /* where it listens; only the simulated world reads this and `asks` */
-        } process;    /* FAIL as soon as it has ended, OK at the deadline. UNKNOWN: no such file */
+            const char *pid_file; /* file that begins with the PID */
+            const char *query;    /* the state that is queried ("address.up"), or NULL */
+            int port;             /* listening port; only the simulator reads `port` and `query` */
+        } process; /* FAIL when the process exits, OK at the deadline, UNKNOWN without a PID file */
         struct {
             enum world_pool_op op;
             int64_t ttl_ms;   /* RENEW */
-            int64_t seen;     /* KEEP, GIVE */
-            const char *text; /* KEEP, RENEW */
+            int64_t seen;     /* SAVE, RELEASE */
+            const char *text; /* SAVE, RENEW */
         } pool;
     } u;
 };
 
-/* What it says that it changes, or asks; NULL: nothing. */
-static inline const char *world_effect(const struct world_request *request)
+/* Returns the change that an I/O request declares ("service.stop"), or NULL if it declares none. */
+static inline const char *world_request_get_effect_label(const struct world_request *request)
 {
     return request->kind == WORLD_EXEC   ? request->u.exec.effect
            : request->kind == WORLD_HTTP ? request->u.http.effect
                                          : NULL;
 }
 
-static inline const char *world_asks(const struct world_request *request)
+static inline const char *world_request_get_query_label(const struct world_request *request)
 {
-    return request->kind == WORLD_EXEC   ? request->u.exec.asks
-           : request->kind == WORLD_HTTP ? request->u.http.asks
+    return request->kind == WORLD_EXEC   ? request->u.exec.query
+           : request->kind == WORLD_HTTP ? request->u.http.query
                                          : NULL;
 }
 
-/* The name of the node on which the request is carried out; NULL: it names none. Among peers a
- * world carries out no request for another node: the result is WORLD_UNKNOWN, with this detail. */
+/* In peer mode, a request for another node completes with WORLD_UNKNOWN and this detail. */
 #define WORLD_OTHER_PEER "not run: with <peers>, Baton acts only on its own node"
-/* The name of the node, or of a fence's host, that carries out the request; NULL: neither does. */
-static inline const char *world_node(const struct world_request *request)
+/* Returns the name of the node or fence host that executes the request, or NULL if none does. */
+static inline const char *world_request_target_node(const struct world_request *request)
 {
     if (request->kind == WORLD_EXEC && request->u.exec.host != NULL) {
         return request->u.exec.host;
@@ -350,7 +366,7 @@ static inline const char *world_node(const struct world_request *request)
                                                   : NULL;
 }
 
-/* The details of a request that its node has refused, with WORLD_UNKNOWN. */
+/* Error details (with WORLD_UNKNOWN) for requests that a node has refused to run. */
 #define WORLD_LATE       "not run: it reached the node after its deadline"
 #define WORLD_SUPERSEDED "not run: a newer operation has reached the node"
 
@@ -358,16 +374,16 @@ enum world_outcome {
     WORLD_UNKNOWN = 0,
     WORLD_OK,
     WORLD_FAIL
-}; /* = enum group_outcome */
+}; /* must have the same values as enum group_outcome */
 
-struct world_question { /* of another node's Baton */
+struct world_question { /* a peer's request for consent to serve without etcd */
     uint64_t ticket;
     const char *owner;
     int64_t epoch, consent_ms;
 };
 
 struct world_fencing_token {
-    int64_t epoch; /* 0: none */
+    int64_t epoch; /* 0: the node has no fencing token */
     uint64_t token;
 };
 
@@ -376,19 +392,20 @@ struct world_result {
     int64_t latency_us;
     int code;           /* exit code, HTTP status or mail reply code; -1: none */
     const char *detail; /* one sentence, never NULL: "connection refused" */
-    const char *out;    /* standard output, body, or the store's endpoint; never NULL */
+    const char *out;    /* standard output, HTTP body, or the etcd endpoint; never NULL */
     size_t out_len;
     const char *err; /* standard error; never NULL */
     size_t err_len;
-    bool cut;        /* some of out or err was thrown away */
-    bool terminated; /* the node has ended the command, shortly before its deadline */
-    bool shadowed;   /* it was not made (WORLD_UNKNOWN): `detail` says what would have been */
-    /* With WORLD_FAIL. TCP: the host is there, and nothing listens on that port. LEASE: the store
-     * takes nothing that is written, from nobody. GUARD ASK: it lacks its hardware watchdog. */
+    bool truncated;  /* `out` or `err` was truncated */
+    bool terminated; /* the node killed the command shortly before its deadline */
+    bool shadowed;   /* shadow mode skipped the request (WORLD_UNKNOWN); `detail` describes it */
+    /* Qualifies WORLD_FAIL. TCP: the host is up, but nothing listens on the port. LEASE: the store
+     * rejects all writes. GUARD ASK: the guardian lacks its hardware watchdog. */
     bool refused;
-    int64_t value;          /* LEASE FORWARD, GUARD ASK, POOL TAKE and KEEP */
-    const char *difference; /* LEASE PUBLISH and VERIFY: how our configuration differs from the
-                               agreed one; NULL: it does not */
+    int64_t value; /* a forwarded command's id, the guardian's deadline, or an etcd revision */
+    /* LEASE PUBLISH and VERIFY: how this node's configuration differs from the one that the peers
+     * agreed on; NULL if they are equal. */
+    const char *difference;
     const struct kv_answer *answer;           /* STORE */
     const struct store_snapshot *snapshot;    /* LEASE WATCH */
     const struct world_question *question;    /* PEER LISTEN */
@@ -408,32 +425,31 @@ enum world_level {
 struct world_log {
     enum world_level level;
     const char *group, *node; /* NULL: none */
-    const char *event;        /* one word: "transition", "step", "hold" … */
+    const char *event;        /* the log line's event name: "transition", "step", "hook" … */
     const char *text;
 };
 
 struct world_ops {
-    /* Milliseconds of a monotonic clock that runs during suspend. */
+    /* Returns milliseconds of a monotonic clock that keeps running during suspend. */
     int64_t (*now_ms)(struct world *world);
-    /* Milliseconds since 1970, UTC; for people only. */
+    /* Returns milliseconds since 1970, UTC; for display only. */
     int64_t (*wall_ms)(struct world *world);
-    /* Nanoseconds of processor time that the calling thread has used; all that is decided by it is
-     * that a script has held everybody up for too long. NULL or always 0 where nobody is: time
-     * stands still. */
-    int64_t (*meter_ns)(struct world *world);
+    /* Returns the CPU time of the calling thread in nanoseconds. Used only to detect a script that
+     * blocks the event loop for too long. NULL, or always 0, if time is simulated. */
+    int64_t (*cpu_time_ns)(struct world *world);
     uint64_t (*random)(struct world *world);
-    /* Returns the request's number, never 0: a request that can't be started completes
-     * with WORLD_UNKNOWN and the reason, like any other. */
+    /* Starts a request and returns its id, which is never 0. A request that can't be started
+     * completes asynchronously with WORLD_UNKNOWN and the reason. */
     uint64_t (*start)(
         struct world *world, const struct world_request *request, world_done_fn *done, void *arg);
-    /* A number that is not running any more is fine. */
+    /* Cancels a request. The id of a request that has already completed is ignored. */
     void (*cancel)(struct world *world, uint64_t request);
-    /* Write records durably, in order, all or none; `done` gets the last one's seq and
-     * NULL, or the error. Calls for one group complete in the order they were made. */
+    /* Writes journal records durably, in order and atomically. `done` gets the last record's seq
+     * and NULL, or the error. Calls for one group complete in the order in which they were made. */
     void (*record)(
         struct world *world, const char *group, const struct group *names,
         const struct group_record *records, int count, world_recorded_fn *done, void *arg);
-    /* Keep one observation; batched, no answer. */
+    /* Stores one probe result in the journal. Writes are batched, and there is no callback. */
     void (*observe)(
         struct world *world, const char *group, const char *node, const char *probe,
         enum group_outcome outcome, int64_t latency_us, const char *detail);
@@ -449,18 +465,18 @@ static inline int64_t world_now_ms(struct world *world)
     return world->ops->now_ms(world);
 }
 
-static inline int64_t world_meter_ns(struct world *world)
+static inline int64_t world_cpu_time_ns(struct world *world)
 {
-    return world->ops->meter_ns != NULL ? world->ops->meter_ns(world) : 0;
+    return world->ops->cpu_time_ns != NULL ? world->ops->cpu_time_ns(world) : 0;
 }
 
-static inline uint64_t world_start(
+static inline uint64_t world_start_io_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     return world->ops->start(world, request, done, arg);
 }
 
-static inline void world_cancel(struct world *world, uint64_t request)
+static inline void world_cancel_io_request(struct world *world, uint64_t request)
 {
     world->ops->cancel(world, request);
 }

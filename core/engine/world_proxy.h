@@ -1,19 +1,19 @@
-/* A world in front of another one: what it does not do itself goes through.
+/* An I/O interface (struct world) that forwards all operations to another one.
  *
- * Its struct begins with a struct world_proxy. It takes all operations as they are here, and then
- * puts its own in the place of some. */
+ * A wrapper embeds struct world_proxy as its first member, calls world_proxy_init, and then
+ * overrides some entries of `ops`. */
 #ifndef BATON_ENGINE_WORLD_PROXY_H
 #define BATON_ENGINE_WORLD_PROXY_H
 
 #include "engine/world.h"
 
 struct world_proxy {
-    struct world world; /* first: a struct world * is a struct world_proxy * */
+    struct world world; /* must be first, so that the two pointer types can be cast */
     struct world *behind;
     struct world_ops ops;
 };
 
-/* `behind` is borrowed and must outlive it. */
+/* Initialises a proxy for the I/O interface `behind`, which is borrowed and must outlive it. */
 void world_proxy_init(struct world_proxy *front, struct world *behind);
 
 #endif

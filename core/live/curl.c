@@ -16,32 +16,32 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define CURL_BUFFER_SIZE   4096 /* of each handle; answers to probes are short */
-#define CURL_ADDRESSES_MAX 8    /* of a name that are tried */
-#define CURL_NAME_MAX      255  /* RFC 1035, 2.3.4 */
+#define CURL_BUFFER_SIZE   4096 /* receive buffer per handle; probe responses are short */
+#define CURL_ADDRESSES_MAX 8    /* maximum number of addresses tried per host name */
+#define CURL_NAME_MAX      255  /* maximum host name length (RFC 1035, 2.3.4) */
 #define CURL_LANES         17
-#define CURL_LANE_FULL     64  /* transfers, from which on another one is used */
-#define CURL_CA_CACHE_S    300 /* until a CA file is read again; some hold 150 CAs */
+#define CURL_LANE_FULL     64  /* transfers per libcurl multi handle before the next is used */
+#define CURL_CA_CACHE_S    300 /* cache lifetime of a CA file, which may have 150 CAs */
 
-/* A multi handle on the loop, with its connections. */
+/* A libcurl multi handle on the event loop, with its connections. */
 struct lane {
     struct event_base *base;
     CURLM *multi;
     struct event timer;
-    struct curl_transfer *unwatched; /* libcurl would wait for their sockets in vain */
-    int count;                       /* transfers under way */
+    struct curl_transfer *unwatched; /* transfers whose sockets libevent failed to watch */
+    int count;                       /* number of running transfers */
 };
 
-/* To let go of a connection that stays open for us (CURLOPT_CONNECT_ONLY) libcurl looks through all
- * that its multi handle has, twice: so those go to others, which are made when they are needed. All
- * else is on the first one. */
+/* To close a CURLOPT_CONNECT_ONLY connection, libcurl scans all connections of its multi handle
+ * twice. Such transfers are therefore spread over additional multi handles (lanes), which are
+ * created on demand. All other transfers use lane 0. */
 struct live_curl {
     struct lane lane[CURL_LANES];
 };
 
-/* ---- The multi handle on the loop ------------------------------------------------------- */
+/* ---- Multi handles on the event loop ---- */
 
-static void forget_unwatched(struct lane *lane, struct curl_transfer *transfer)
+static void remove_from_failed_transfer_list(struct lane *lane, struct curl_transfer *transfer)
 {
     if (transfer->unwatched) {
         LL_DELETE(lane->unwatched, transfer);
@@ -49,7 +49,7 @@ static void forget_unwatched(struct lane *lane, struct curl_transfer *transfer)
     }
 }
 
-static void hand_out_done(struct lane *lane)
+static void complete_transfers(struct lane *lane)
 {
     CURLMsg *message;
     int left;
@@ -60,12 +60,12 @@ static void hand_out_done(struct lane *lane)
 
         assert(message->msg == CURLMSG_DONE);
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, (char **)&transfer);
-        transfer->done(transfer, code); /* may free the transfer, may start others */
+        transfer->done(transfer, code); /* may free the transfer or start other transfers */
     }
     while (lane->unwatched != NULL) {
         struct curl_transfer *transfer = lane->unwatched;
 
-        forget_unwatched(lane, transfer);
+        remove_from_failed_transfer_list(lane, transfer);
         transfer->done(transfer, CURLE_COULDNT_CONNECT);
     }
 }
@@ -78,7 +78,7 @@ static void on_transfer_timer(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     curl_multi_socket_action(lane->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    hand_out_done(lane);
+    complete_transfers(lane);
 }
 
 static void on_transfer_socket(evutil_socket_t fd, short what, void *arg)
@@ -89,26 +89,25 @@ static void on_transfer_socket(evutil_socket_t fd, short what, void *arg)
     int running;
 
     curl_multi_socket_action(lane->multi, fd, mask, &running);
-    hand_out_done(lane);
+    complete_transfers(lane);
 }
 
-/* CURLMOPT_TIMERFUNCTION */
-static int want_timer(CURLM *multi, long timeout_ms, void *arg)
+/* Sets or cancels the timer that libcurl requests (CURLMOPT_TIMERFUNCTION). */
+static int on_curl_timer_change(CURLM *multi, long timeout_ms, void *arg)
 {
     struct lane *lane = arg;
-    struct timeval timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000};
 
     (void)multi;
     if (timeout_ms < 0) {
         event_del(&lane->timer);
     } else {
-        event_add(&lane->timer, &timeout);
+        util_set_timer_ms(&lane->timer, timeout_ms);
     }
     return 0;
 }
 
-/* It ends on the next turn of the loop. */
-static void remember_unwatched(struct lane *lane, CURL *easy, int error)
+/* Makes a transfer whose socket can't be watched fail in the next event loop iteration. */
+static void schedule_transfer_failure(struct lane *lane, CURL *easy, int error)
 {
     struct curl_transfer *transfer = NULL;
 
@@ -121,8 +120,8 @@ static void remember_unwatched(struct lane *lane, CURL *easy, int error)
     }
 }
 
-/* libcurl names a transfer's socket only when that has ended. */
-static void note_socket(CURL *easy, curl_socket_t fd, bool watched)
+/* Tracks the socket of a running transfer; libcurl reports it only after the transfer has ended. */
+static void store_socket_fd_in_transfer(CURL *easy, curl_socket_t fd, bool watched)
 {
     struct curl_transfer *transfer = NULL;
 
@@ -132,8 +131,10 @@ static void note_socket(CURL *easy, curl_socket_t fd, bool watched)
     }
 }
 
-/* CURLMOPT_SOCKETFUNCTION. Whoever returns -1 here ends all transfers of the handle, for good. */
-static int want_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
+/* Watches a socket for the events that libcurl requests (CURLMOPT_SOCKETFUNCTION). Never returns
+ * -1, because that would permanently abort all transfers of the multi handle. */
+static int on_curl_socket_change(
+    CURL *easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
 {
     struct lane *lane = arg;
     struct event *event = socket_arg;
@@ -148,15 +149,15 @@ static int want_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *
     if (what != CURL_POLL_REMOVE) {
         event = event_new(lane->base, fd, mask, on_transfer_socket, lane);
         if (event_add(event, NULL) != 0) {
-            remember_unwatched(lane, easy, errno);
+            schedule_transfer_failure(lane, easy, errno);
         }
     }
-    note_socket(easy, fd, what != CURL_POLL_REMOVE);
+    store_socket_fd_in_transfer(easy, fd, what != CURL_POLL_REMOVE);
     curl_multi_assign(lane->multi, fd, event);
     return 0;
 }
 
-static bool lane_init(struct lane *lane, struct event_base *base)
+static bool init_curl_multi_handle(struct lane *lane, struct event_base *base)
 {
     lane->base = base;
     lane->multi = curl_multi_init();
@@ -164,9 +165,9 @@ static bool lane_init(struct lane *lane, struct event_base *base)
         return false;
     }
     event_assign(&lane->timer, base, -1, 0, on_transfer_timer, lane);
-    curl_multi_setopt(lane->multi, CURLMOPT_SOCKETFUNCTION, want_socket);
+    curl_multi_setopt(lane->multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket_change);
     curl_multi_setopt(lane->multi, CURLMOPT_SOCKETDATA, lane);
-    curl_multi_setopt(lane->multi, CURLMOPT_TIMERFUNCTION, want_timer);
+    curl_multi_setopt(lane->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer_change);
     curl_multi_setopt(lane->multi, CURLMOPT_TIMERDATA, lane);
     return true;
 }
@@ -176,7 +177,8 @@ enum baton_err live_curl_new(
 {
     struct live_curl *curl = calloc(1, sizeof *curl);
 
-    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || !lane_init(&curl->lane[0], base)) {
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
+        !init_curl_multi_handle(&curl->lane[0], base)) {
         live_curl_free(curl);
         return baton_fail(error, BATON_IO, "libcurl can't be initialized");
     }
@@ -184,14 +186,14 @@ enum baton_err live_curl_new(
     return BATON_OK;
 }
 
-void live_curl_turn(struct live_curl *curl, int timeout_ms)
+void live_curl_poll(struct live_curl *curl, int timeout_ms)
 {
     struct lane *lane = &curl->lane[0];
     int running;
 
     curl_multi_poll(lane->multi, NULL, 0, timeout_ms, NULL);
     curl_multi_perform(lane->multi, &running);
-    hand_out_done(lane);
+    complete_transfers(lane);
 }
 
 void live_curl_free(struct live_curl *curl)
@@ -209,9 +211,37 @@ void live_curl_free(struct live_curl *curl)
     free(curl);
 }
 
-/* ---- One transfer ------------------------------------------------------------------------ */
+/* ---- Transfers ---- */
 
-/* CURLOPT_OPENSOCKETFUNCTION */
+static bool copy_url_part(CURLU *url, CURLUPart what, unsigned flags, char *out, size_t size)
+{
+    char *text = NULL;
+    bool fits = false;
+
+    if (curl_url_get(url, what, &text, flags) == CURLUE_OK) {
+        fits = snprintf(out, size, "%s", text) < (int)size;
+        curl_free(text);
+    }
+    return fits;
+}
+
+bool curl_parse_origin(const char *text, unsigned flags, struct url_origin *out)
+{
+    CURLU *url = curl_url();
+    char host[sizeof out->host] = "", port[8] = "";
+    bool good = curl_url_set(url, CURLUPART_URL, text, flags) == CURLUE_OK &&
+                copy_url_part(url, CURLUPART_SCHEME, 0, out->scheme, sizeof out->scheme) &&
+                copy_url_part(url, CURLUPART_HOST, 0, host, sizeof host) &&
+                copy_url_part(url, CURLUPART_PORT, CURLU_DEFAULT_PORT, port, sizeof port);
+
+    curl_url_cleanup(url);
+    host[strcspn(host, "]")] = '\0';
+    snprintf(out->host, sizeof out->host, "%s", host + (host[0] == '['));
+    out->port = (int)strtol(port, NULL, 10);
+    return good;
+}
+
+/* Creates a non-blocking socket for libcurl and saves errno (CURLOPT_OPENSOCKETFUNCTION). */
 static curl_socket_t open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
     struct curl_transfer *transfer = arg;
@@ -220,25 +250,20 @@ static curl_socket_t open_socket(void *arg, curlsocktype purpose, struct curl_so
 
     (void)purpose;
     transfer->socket_error = fd == CURL_SOCKET_BAD ? errno : 0;
-    if (transfer->abrupt) {
+    if (transfer->reset_on_close) {
         setsockopt(
             fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1}, sizeof(struct linger));
     }
-    return fd; /* libcurl's from now on */
+    return fd; /* libcurl now owns the socket */
 }
 
-bool curl_transfer_init(
-    struct curl_transfer *transfer, struct live *live, curl_done_fn *done, char *why,
-    size_t why_size)
+void curl_transfer_init(struct curl_transfer *transfer, struct live *live, curl_done_fn *done)
 {
-    /* Never one that was used before: where an answer begins with a folded header, libcurl before
-     * 8.1 appends it to the last header of the handle's transfer before, which is freed. */
+    /* Never reuse an easy handle. If a response begins with a folded header, libcurl before 8.1
+     * appends it to the last header of the handle's previous transfer, which has been freed. */
     CURL *easy = transfer->easy = curl_easy_init();
 
-    if (easy == NULL) {
-        snprintf(why, why_size, "libcurl can't begin a transfer");
-        return false;
-    }
+    assert(easy != NULL);
     transfer->live = live;
     transfer->done = done;
     transfer->fd = CURL_SOCKET_BAD;
@@ -247,59 +272,84 @@ bool curl_transfer_init(
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, transfer);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy, CURLOPT_USERAGENT, "baton");
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https,smtp,smtps,imap,imaps,pop3,pop3s");
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
-    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* not even http_proxy */
+    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* no proxy; ignore http_proxy too */
     curl_easy_setopt(easy, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
-    curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); /* or it is asked for at the terminal */
+    curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); /* never prompt for a key passphrase */
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
     curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, (long)CURL_BUFFER_SIZE);
-    /* Names are resolved anew for each; and each would look through all that others have left. */
+    /* Disable the DNS cache: names are resolved per transfer, and each would scan all entries. */
     curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    return true;
 }
 
-void curl_transfer_keep_open(struct curl_transfer *transfer)
+void curl_transfer_add_header(struct curl_transfer *transfer, const char *line)
 {
-    struct lane *lane = live_curl(transfer->live)->lane;
+    transfer->headers = curl_slist_append(transfer->headers, line);
+    curl_easy_setopt(transfer->easy, CURLOPT_HTTPHEADER, transfer->headers);
+}
+
+size_t curl_transfer_append_body(char *data, size_t item_size, size_t len, void *arg)
+{
+    struct curl_transfer *transfer = arg;
+    size_t room = transfer->body_max - transfer->body_len;
+
+    transfer->truncated = len > room;
+    util_append_bytes(&transfer->body, &transfer->body_len, data, len < room ? len : room);
+    return transfer->truncated ? CURL_WRITEFUNC_ERROR : item_size * len;
+}
+
+void curl_transfer_set_body_buffering(struct curl_transfer *transfer, size_t max)
+{
+    transfer->body_max = max;
+    curl_easy_setopt(transfer->easy, CURLOPT_WRITEFUNCTION, curl_transfer_append_body);
+    curl_easy_setopt(transfer->easy, CURLOPT_WRITEDATA, transfer);
+}
+
+void curl_transfer_set_connect_only(struct curl_transfer *transfer)
+{
+    struct lane *lane = transfer->live->curl->lane;
     int i = 1;
 
     while (i < CURL_LANES - 1 && lane[i].count >= CURL_LANE_FULL) {
         i++;
     }
-    transfer->lane = lane[i].multi != NULL || lane_init(&lane[i], lane[0].base) ? i : 0;
+    transfer->lane =
+        lane[i].multi != NULL || init_curl_multi_handle(&lane[i], lane[0].base) ? i : 0;
     curl_easy_setopt(transfer->easy, CURLOPT_CONNECT_ONLY, 1L);
-    curl_easy_setopt(transfer->easy, CURLOPT_FORBID_REUSE, 0L); /* would close it at its end */
+    curl_easy_setopt(transfer->easy, CURLOPT_FORBID_REUSE, 0L); /* or libcurl closes the socket */
 }
 
-void curl_transfer_trust(struct curl_transfer *transfer, bool verify, const char *ca_file)
+void curl_transfer_set_verify(struct curl_transfer *transfer, bool verify, const char *ca_file)
 {
     curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYPEER, verify ? 1L : 0L);
     curl_easy_setopt(transfer->easy, CURLOPT_SSL_VERIFYHOST, verify ? 2L : 0L);
     if (ca_file != NULL) {
         curl_easy_setopt(transfer->easy, CURLOPT_CAINFO, ca_file);
     }
-    /* With a directory too, libcurl would read all of the CAs anew for each transfer. */
+    /* If a CA directory were set too, libcurl would reload all CAs for each transfer. */
     curl_easy_setopt(transfer->easy, CURLOPT_CAPATH, NULL);
     curl_easy_setopt(transfer->easy, CURLOPT_CA_CACHE_TIMEOUT, (long)CURL_CA_CACHE_S);
 }
 
-static struct lane *lane_of(const struct curl_transfer *transfer)
+static struct lane *get_transfer_multi_handle(const struct curl_transfer *transfer)
 {
-    return &live_curl(transfer->live)->lane[transfer->lane];
+    return &transfer->live->curl->lane[transfer->lane];
 }
 
-static bool transfer_add(struct curl_transfer *transfer)
+static bool add_transfer_to_multi(struct curl_transfer *transfer)
 {
-    transfer->added = curl_multi_add_handle(lane_of(transfer)->multi, transfer->easy) == CURLM_OK;
-    lane_of(transfer)->count += transfer->added;
+    transfer->added = curl_multi_add_handle(
+                          get_transfer_multi_handle(transfer)->multi, transfer->easy) == CURLM_OK;
+    get_transfer_multi_handle(transfer)->count += transfer->added;
     return transfer->added;
 }
 
-/* Connecting a datagram socket sends nothing, it only looks for a route. */
+/* Returns true if the address has a route. connect() on a datagram socket sends no packet. */
 static bool has_route(const struct evutil_addrinfo *address)
 {
     int fd = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -313,17 +363,17 @@ static bool has_route(const struct evutil_addrinfo *address)
     return found;
 }
 
-/* "name:port:address,[address],…" for CURLOPT_RESOLVE, in the place of what was there. libcurl
- * reports the error of the last address only: those without a route are left out, so that
- * they don't hide that another one refused. */
-static struct curl_slist *addresses_for_curl(
+/* Builds "name:port:address,[address],…" for CURLOPT_RESOLVE, which replaces any earlier entry.
+ * Unless `all` is set, addresses without a route are omitted: libcurl reports only the error of the
+ * last address, which could hide that another address refused the connection. */
+static struct curl_slist *build_curlopt_resolve_entry(
     const char *host, int port, const struct evutil_addrinfo *found, bool all)
 {
     char text[1024], number[INET6_ADDRSTRLEN + 20];
     int len = snprintf(text, sizeof text, "%.256s:%d:", host, port), n = 0;
 
     for (; found != NULL && n < CURL_ADDRESSES_MAX; found = found->ai_next) {
-        bool six = found->ai_family == AF_INET6;
+        bool is_ipv6 = found->ai_family == AF_INET6;
 
         if (getnameinfo(
                 found->ai_addr, (socklen_t)found->ai_addrlen, number, sizeof number, NULL, 0,
@@ -332,93 +382,97 @@ static struct curl_slist *addresses_for_curl(
             continue;
         }
         len += snprintf(
-            text + len, sizeof text - (size_t)len, "%s%s%s%s", n > 0 ? "," : "", six ? "[" : "",
-            number, six ? "]" : "");
+            text + len, sizeof text - (size_t)len, "%s%s%s%s", n > 0 ? "," : "", is_ipv6 ? "[" : "",
+            number, is_ipv6 ? "]" : "");
         assert(len < (int)sizeof text);
         n++;
     }
     return n > 0 ? curl_slist_append(NULL, text) : NULL;
 }
 
-static void remember_addresses(const struct curl_transfer *transfer)
+static void cache_resolved_addresses(const struct curl_transfer *transfer)
 {
-    if (transfer->known != NULL && transfer->addresses != NULL) {
-        free(*transfer->known);
-        *transfer->known = strdup(transfer->addresses->data);
+    if (transfer->address_cache != NULL && transfer->addresses != NULL) {
+        free(*transfer->address_cache);
+        *transfer->address_cache = strdup(transfer->addresses->data);
     }
 }
 
-/* libcurl's own words where it has some. */
-static const char *words(const struct curl_transfer *transfer, CURLcode code)
+/* Returns libcurl's detailed error message, or else the generic text for `code`. */
+static const char *get_curl_error_text(const struct curl_transfer *transfer, CURLcode code)
 {
     return transfer->error[0] != 0 ? transfer->error : curl_easy_strerror(code);
 }
 
-static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
+static void on_host_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
 {
     struct curl_transfer *transfer = arg;
     CURLcode code = CURLE_OK;
 
     transfer->resolve = NULL;
     if (found != NULL) {
-        transfer->addresses = addresses_for_curl(transfer->host, transfer->port, found, false);
+        transfer->addresses =
+            build_curlopt_resolve_entry(transfer->host, transfer->port, found, false);
         if (transfer->addresses == NULL) {
-            transfer->addresses = addresses_for_curl(transfer->host, transfer->port, found, true);
+            transfer->addresses =
+                build_curlopt_resolve_entry(transfer->host, transfer->port, found, true);
         }
         curl_easy_setopt(transfer->easy, CURLOPT_RESOLVE, transfer->addresses);
-        remember_addresses(transfer);
+        cache_resolved_addresses(transfer);
         evutil_freeaddrinfo(found);
     } else {
         snprintf(transfer->error, sizeof transfer->error, "%s", why);
     }
     if (found == NULL || transfer->addresses == NULL) {
         code = CURLE_COULDNT_RESOLVE_HOST;
-    } else if (!transfer_add(transfer)) {
+    } else if (!add_transfer_to_multi(transfer)) {
         code = CURLE_FAILED_INIT;
     }
-    if (transfer->early != NULL) {
-        *transfer->early = code;
+    if (transfer->sync_result != NULL) {
+        *transfer->sync_result = code;
     } else if (code != CURLE_OK) {
         transfer->done(transfer, code);
     }
 }
 
-bool curl_transfer_run(
-    struct curl_transfer *transfer, const char *host, int port, bool instead, char *why,
+bool curl_transfer_start(
+    struct curl_transfer *transfer, const char *host, int port, bool override_url, char *why,
     size_t why_size)
 {
     struct sockaddr_storage address;
-    CURLcode early = CURLE_OK;
+    CURLcode sync_result = CURLE_OK;
     socklen_t len;
-    bool literal = resolve_literal(host, port, &address, &len);
-    bool six = literal && address.ss_family == AF_INET6;
+    bool literal = resolve_parse_ip_literal(host, port, &address, &len);
+    bool is_ipv6 = literal && address.ss_family == AF_INET6;
     char text[320];
 
-    if (instead) {
-        snprintf(text, sizeof text, "::%s%.256s%s:%d", six ? "[" : "", host, six ? "]" : "", port);
+    if (override_url) {
+        snprintf(
+            text, sizeof text, "::%s%.256s%s:%d", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "",
+            port);
         transfer->connect_to = curl_slist_append(NULL, text);
         curl_easy_setopt(transfer->easy, CURLOPT_CONNECT_TO, transfer->connect_to);
     }
-    if (!literal && transfer->by_known && *transfer->known != NULL) {
-        transfer->addresses = curl_slist_append(NULL, *transfer->known);
+    if (!literal && transfer->use_address_cache && *transfer->address_cache != NULL) {
+        transfer->addresses = curl_slist_append(NULL, *transfer->address_cache);
         curl_easy_setopt(transfer->easy, CURLOPT_RESOLVE, transfer->addresses);
     } else if (!literal) {
         if (strlen(host) > CURL_NAME_MAX) {
-            snprintf(why, why_size, "a host name of more than %d characters", CURL_NAME_MAX);
+            snprintf(why, why_size, "the host name is longer than %d characters", CURL_NAME_MAX);
             return false;
         }
         transfer->port = port;
         transfer->host = strdup(host);
-        transfer->early = &early;
-        transfer->resolve = resolve_start(transfer->live, host, port, on_resolved, transfer);
-        transfer->early = NULL;
-        if (early != CURLE_OK) {
-            snprintf(why, why_size, "%s", words(transfer, early));
+        transfer->sync_result = &sync_result;
+        transfer->resolve = resolve_start(transfer->live, host, port, on_host_resolved, transfer);
+        transfer->sync_result = NULL;
+        if (sync_result != CURLE_OK) {
+            snprintf(why, why_size, "%s", get_curl_error_text(transfer, sync_result));
         }
-        return early == CURLE_OK;
+        return sync_result == CURLE_OK;
     }
-    if (!transfer_add(transfer)) {
-        snprintf(why, why_size, "libcurl takes no more transfers");
+    if (!add_transfer_to_multi(transfer)) {
+        snprintf(why, why_size, "libcurl can't start another transfer");
         return false;
     }
     return true;
@@ -428,9 +482,9 @@ void curl_transfer_fini(struct curl_transfer *transfer)
 {
     resolve_cancel(transfer->resolve);
     if (transfer->easy != NULL) {
-        struct lane *lane = lane_of(transfer);
+        struct lane *lane = get_transfer_multi_handle(transfer);
 
-        forget_unwatched(lane, transfer);
+        remove_from_failed_transfer_list(lane, transfer);
         if (transfer->added) {
             curl_multi_remove_handle(lane->multi, transfer->easy);
             lane->count--;
@@ -439,12 +493,10 @@ void curl_transfer_fini(struct curl_transfer *transfer)
     }
     curl_slist_free_all(transfer->addresses);
     curl_slist_free_all(transfer->connect_to);
+    curl_slist_free_all(transfer->headers);
     free(transfer->host);
-}
-
-bool curl_transfer_resolving(const struct curl_transfer *transfer)
-{
-    return transfer->resolve != NULL;
+    free(transfer->body);
+    memset(transfer, 0, sizeof *transfer);
 }
 
 bool curl_transfer_is_connected(const struct curl_transfer *transfer)
@@ -454,11 +506,11 @@ bool curl_transfer_is_connected(const struct curl_transfer *transfer)
     if (fd == CURL_SOCKET_BAD) {
         curl_easy_getinfo(transfer->easy, CURLINFO_ACTIVESOCKET, &fd);
     }
-    return fd != CURL_SOCKET_BAD && tcp_client_keeps(fd);
+    return fd != CURL_SOCKET_BAD && tcp_client_is_connected(fd);
 }
 
-/* Has the server said anything? */
-static bool request_was_sent(const struct curl_transfer *transfer)
+/* Returns true if libcurl has sent at least part of the request. */
+static bool was_request_sent(const struct curl_transfer *transfer)
 {
     long bytes = 0;
 
@@ -466,9 +518,10 @@ static bool request_was_sent(const struct curl_transfer *transfer)
     return bytes > 0;
 }
 
-static enum world_outcome transfer_judge(
+static enum world_outcome classify_curl_error(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size)
 {
+    const char *why = get_curl_error_text(transfer, code);
     long error = 0;
 
     switch (code) {
@@ -476,58 +529,58 @@ static enum world_outcome transfer_judge(
         curl_easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &error);
         error = transfer->socket_error != 0 ? transfer->socket_error : error;
         if (error == 0) {
-            snprintf(text, size, "%.250s", words(transfer, code));
+            snprintf(text, size, "%.250s", why);
             return WORLD_UNKNOWN;
         }
-        snprintf(text, size, "%s", tcp_client_sentence((int)error));
-        return tcp_client_outcome((int)error);
+        snprintf(text, size, "%s", tcp_client_strerror((int)error));
+        return tcp_client_classify_error((int)error);
     case CURLE_SEND_ERROR:
     case CURLE_RECV_ERROR:
     case CURLE_GOT_NOTHING:
     case CURLE_PARTIAL_FILE:
-        snprintf(text, size, "connection broken: %.200s", words(transfer, code));
+        snprintf(text, size, "connection broken: %.200s", why);
         return WORLD_FAIL;
     case CURLE_PEER_FAILED_VERIFICATION:
-        snprintf(text, size, "certificate refused: %.200s", words(transfer, code));
+        snprintf(text, size, "certificate refused: %.200s", why);
         return WORLD_FAIL;
     case CURLE_SSL_CONNECT_ERROR:
-        snprintf(text, size, "no TLS: %.200s", words(transfer, code));
+        snprintf(text, size, "TLS handshake failed: %.200s", why);
         return WORLD_FAIL;
     case CURLE_USE_SSL_FAILED:
-        snprintf(text, size, "no STARTTLS: %.200s", words(transfer, code));
+        snprintf(text, size, "STARTTLS failed: %.200s", why);
         return WORLD_FAIL;
     case CURLE_WEIRD_SERVER_REPLY:
     case CURLE_REMOTE_ACCESS_DENIED:
     case CURLE_LOGIN_DENIED:
     case CURLE_OPERATION_TIMEDOUT:
     case CURLE_HTTP2:
-        snprintf(text, size, "%.250s", words(transfer, code));
+        snprintf(text, size, "%.250s", why);
         return WORLD_FAIL;
-    case CURLE_WRITE_ERROR: /* whoever of us refuses a piece does so for its length */
-        snprintf(text, size, "the answer is too long");
+    case CURLE_WRITE_ERROR: /* Baton's write callbacks fail only if the response is too long */
+        snprintf(text, size, "the HTTP response exceeds the size limit");
         return WORLD_UNKNOWN;
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_BAD_CONTENT_ENCODING:
 #if LIBCURL_VERSION_NUM >= 0x080600
-    case CURLE_TOO_LARGE: /* a header; older ones call that a lack of memory */
+    case CURLE_TOO_LARGE: /* oversized header; older versions report "out of memory" */
 #endif
-        if (request_was_sent(transfer)) {
-            snprintf(text, size, "the answer is not HTTP: %.200s", words(transfer, code));
+        if (was_request_sent(transfer)) {
+            snprintf(text, size, "the answer is not HTTP: %.200s", why);
             return WORLD_FAIL;
         }
-        snprintf(text, size, "%.250s", words(transfer, code)); /* a libcurl without TLS */
+        snprintf(text, size, "%.250s", why); /* libcurl was built without TLS */
         return WORLD_UNKNOWN;
-    default: /* name not resolved, CA file not readable: ours */
-        snprintf(text, size, "%.250s", words(transfer, code));
+    default: /* local problems, such as an unresolved name or an unreadable CA file */
+        snprintf(text, size, "%.250s", why);
         return WORLD_UNKNOWN;
     }
 }
 
-enum world_outcome curl_transfer_judge(
+enum world_outcome curl_transfer_classify_error(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size)
 {
-    enum world_outcome outcome = transfer_judge(transfer, code, text, size);
+    enum world_outcome outcome = classify_curl_error(transfer, code, text, size);
 
-    tcp_client_printable(text);
+    tcp_client_sanitize_line(text);
     return outcome;
 }

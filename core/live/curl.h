@@ -1,14 +1,12 @@
-/* Transfers by libcurl's multi interface, on the loop.
+/* HTTP and mail transfers with libcurl's multi interface, on the event loop.
  *
- * All of the world's HTTP and mail goes through one multi handle. libcurl says which
- * sockets and which moment it waits for; what is over is handed to the transfer's `done`
- * from the loop, never from within a call into libcurl.
+ * libcurl reports the sockets and the timeout that it waits for. A transfer's `done` callback is
+ * called from the event loop, never from within a libcurl call.
  *
- * A probe asks anew: each transfer has its own connection, which is closed after it. No
- * proxy or .netrc of the daemon's environment, no redirects, no protocols but HTTP and
- * mail, no signals. Names are resolved by evdns and handed to libcurl: its own resolver
- * would make a thread for each and could make its caller wait for it.
- */
+ * By default each transfer opens and closes its own connection, so that a probe tests a new one.
+ * Proxies, .netrc, redirects, signals and all protocols except HTTP and mail are disabled. Host
+ * names are resolved by evdns and passed to libcurl, whose own resolver would start a thread per
+ * name and could block the caller. */
 #ifndef BATON_LIVE_CURL_H
 #define BATON_LIVE_CURL_H
 
@@ -21,60 +19,75 @@ struct live;
 struct resolve;
 struct curl_transfer;
 
-/* libcurl is done with it; the easy handle can still be asked. May end the request. */
+/* Called when a transfer has ended. May query the easy handle, and may end the request. */
 typedef void curl_done_fn(struct curl_transfer *transfer, CURLcode code);
 
-/* Lives in the request's own struct. */
+/* State of one libcurl transfer; embedded in the struct of the request that owns it. */
 struct curl_transfer {
     struct live *live;
     CURL *easy;
     curl_done_fn *done;
-    struct resolve *resolve;
-    CURLcode *early; /* where what comes of the look-up goes while it begins; else NULL */
-    struct curl_slist *addresses, *connect_to;
-    char *host;    /* whose name is resolved */
-    char **known;  /* NULL, or where its addresses are kept for later transfers, malloc'd */
-    bool by_known; /* if `known` has addresses, they are used and the name is not resolved */
+    struct resolve *resolve; /* the running DNS lookup, or NULL */
+    CURLcode *sync_result;   /* gets the result of a DNS lookup that ends at once, or NULL */
+    struct curl_slist *addresses, *connect_to, *headers;
+    char *body; /* response body, NUL-terminated; NULL if none yet */
+    size_t body_len, body_max;
+    bool truncated;         /* the response exceeded body_max, so the transfer was aborted */
+    char *host;             /* host name to resolve */
+    char **address_cache;   /* optional: stores the resolved addresses (malloc'd) for reuse */
+    bool use_address_cache; /* use cached addresses, if any, instead of DNS */
     int port, lane;
-    curl_socket_t fd; /* the one that libcurl waits on; CURL_SOCKET_BAD: none */
+    curl_socket_t fd; /* socket that libcurl waits on; CURL_SOCKET_BAD: none */
     bool added;
-    int socket_error; /* errno where no socket could be made or watched; libcurl doesn't tell */
-    bool unwatched;   /* and will be ended for that */
-    bool abrupt;      /* once it is given up the kernel sends nothing of it again, as it else does
-                         for minutes. To be said before it begins */
+    int socket_error; /* errno from creating or watching the socket; libcurl omits it */
+    bool unwatched;   /* libevent can't watch the socket; the transfer will fail */
+    /* Closes the socket with a TCP reset, so that the kernel stops retransmitting an aborted
+     * request. Must be set before the transfer starts. */
+    bool reset_on_close;
     struct curl_transfer *next;
     char error[CURL_ERROR_SIZE];
 };
 
-/* An easy handle with what is common to all. False: libcurl makes none, with the sentence. */
-bool curl_transfer_init(
-    struct curl_transfer *transfer, struct live *live, curl_done_fn *done, char *why,
+struct url_origin { /* the parts of a URL that select the server */
+    char scheme[16];
+    char host[256]; /* an IPv6 address has no brackets */
+    int port;
+};
+
+/* Parses the URL `text` with the `flags` of curl_url_set. Returns false if the URL is invalid. */
+bool curl_parse_origin(const char *text, unsigned flags, struct url_origin *out);
+
+/* Creates an easy handle with the common options. */
+void curl_transfer_init(struct curl_transfer *transfer, struct live *live, curl_done_fn *done);
+
+void curl_transfer_add_header(struct curl_transfer *transfer, const char *line);
+
+/* Collects the response in `body`. After `max` bytes the transfer fails with CURLE_WRITE_ERROR. */
+void curl_transfer_set_body_buffering(struct curl_transfer *transfer, size_t max);
+/* Appends response data to the body of the transfer `arg` (CURLOPT_WRITEFUNCTION). */
+size_t curl_transfer_append_body(char *data, size_t item_size, size_t len, void *arg);
+
+/* Keeps the connection open after `done`, until curl_transfer_fini, so that the caller can use its
+ * socket (CURLINFO_ACTIVESOCKET). Must be called before curl_transfer_start. */
+void curl_transfer_set_connect_only(struct curl_transfer *transfer);
+
+/* Sets whether the server's certificate is verified, against `ca_file` (NULL: the system's CAs). */
+void curl_transfer_set_verify(struct curl_transfer *transfer, bool verify, const char *ca_file);
+
+/* Starts the transfer. `host` (IPv6 without brackets) and `port` are those of the URL or, with
+ * `override_url`, those to connect to instead. On failure, returns false and fills `why`. */
+bool curl_transfer_start(
+    struct curl_transfer *transfer, const char *host, int port, bool override_url, char *why,
     size_t why_size);
 
-/* When it is done the connection stays open for whoever asks for its socket
- * (CURLINFO_ACTIVESOCKET), until the transfer ends. To be said before it begins. */
-void curl_transfer_keep_open(struct curl_transfer *transfer);
-
-/* Check the certificate against `ca_file` (NULL: the system's), or not at all. */
-void curl_transfer_trust(struct curl_transfer *transfer, bool verify, const char *ca_file);
-
-/* Begin: `host` and `port` are those of the URL, or those that are connected to instead of
- * them. IPv6 addresses without brackets. False: it can't, with the sentence. */
-bool curl_transfer_run(
-    struct curl_transfer *transfer, const char *host, int port, bool instead, char *why,
-    size_t why_size);
-
-/* Close and free all; a zeroed transfer is fine. Never blocks. */
+/* Frees the transfer's resources and zeroes it. Accepts a zeroed transfer. Never blocks. */
 void curl_transfer_fini(struct curl_transfer *transfer);
 
-/* What a failed transfer says, and its sentence. */
-enum world_outcome curl_transfer_judge(
+/* Maps the libcurl error of a failed transfer to an outcome, and writes a message to `text`. */
+enum world_outcome curl_transfer_classify_error(
     struct curl_transfer *transfer, CURLcode code, char *text, size_t size);
 
-/* Still before the first packet: the name is being looked up. */
-bool curl_transfer_resolving(const struct curl_transfer *transfer);
-
-/* As tcp_client_is_connected. */
+/* Returns true if the transfer's TCP connection is established; see tcp_client_is_connected. */
 bool curl_transfer_is_connected(const struct curl_transfer *transfer);
 
 #endif

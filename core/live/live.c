@@ -2,19 +2,19 @@
 
 #include "live/address/announce.h"
 #include "live/etcd/store.h"
+#include "live/exec/child.h"
 #include "live/exec/runner_link.h"
-#include "live/internal.h"
+#include "live/log.h"
 #include "live/node/session.h"
 #include "live/peers/guardian_client.h"
 #include "live/peers/peer.h"
 #include "live/probe/ping.h"
 #include "live/probe/smtp_quit.h"
-#include "live/probe/tcp_client.h"
+#include "live/request.h"
 #include "live/windows/lockout.h"
 
 #include <event2/dns.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -23,10 +23,10 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define LIVE_PATIENCE_MS 2000 /* for children to be reaped, for the log to be written */
+#define LIVE_SHUTDOWN_MS 2000 /* at shutdown: time to reap children or flush the log */
 #define RESOLV_CONF      "/etc/resolv.conf"
 
-/* An acknowledgement of records where there is no journal. */
+/* A pending "records were written" callback, used if there is no journal. */
 struct live_ack {
     world_recorded_fn *done;
     void *arg;
@@ -34,24 +34,21 @@ struct live_ack {
     struct live_ack *prev, *next;
 };
 
-/* ---- Clocks, random ------------------------------------------------------------------ */
-
-static int64_t clock_us(clockid_t id)
-{
-    struct timespec now;
-
-    clock_gettime(id, &now);
-    return (int64_t)now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
+/* ---- Clocks and random numbers ---- */
 
 int64_t live_now_us(void)
 {
-    return clock_us(CLOCK_BOOTTIME);
+    return util_read_clock_us(CLOCK_BOOTTIME);
 }
 
-/* In some virtual machines each read of the clock is a slow system call. The reads that watch a
- * policy's time then take longer than the policy, so only its instructions are limited. */
-static bool is_clock_slow(void)
+int64_t live_wall_ms(void)
+{
+    return util_read_clock_us(CLOCK_REALTIME) / 1000;
+}
+
+/* Returns true if reading the clock is a slow system call, as in some virtual machines. Measuring a
+ * policy's CPU time would then cost more than the policy, so only instructions are limited. */
+static bool is_reading_clock_expensive(void)
 {
     for (int attempt = 0; attempt < 5; attempt++) {
         int64_t began_us = live_now_us(), now_us = began_us;
@@ -66,11 +63,11 @@ static bool is_clock_slow(void)
     return true;
 }
 
-static int64_t meter_ns(struct world *world)
+static int64_t live_world_cpu_time_ns(struct world *world)
 {
     struct timespec now;
 
-    if (live_of(world)->patient) {
+    if (live_from_world(world)->no_cpu_limit) {
         return 0;
     }
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
@@ -86,7 +83,7 @@ static int64_t live_world_now_ms(struct world *world)
 static int64_t live_world_wall_ms(struct world *world)
 {
     (void)world;
-    return clock_us(CLOCK_REALTIME) / 1000;
+    return live_wall_ms();
 }
 
 static uint64_t live_world_random_number(struct world *world)
@@ -102,7 +99,7 @@ static uint64_t live_world_random_number(struct world *world)
 
 /* ---- Journal and log ----------------------------------------------------------------- */
 
-static void on_ack(evutil_socket_t fd, short what, void *arg)
+static void deliver_fake_journal_acks(evutil_socket_t fd, short what, void *arg)
 {
     struct live *live = arg;
     struct live_ack *due = live->acks, *ack, *next;
@@ -117,8 +114,9 @@ static void on_ack(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-/* Without a journal (tests, shadow runs without a state) records count as written. */
-static void acknowledge(struct live *live, int64_t seq, world_recorded_fn *done, void *arg)
+/* Reports records as written without writing them, for tests and shadow runs without a journal. */
+static void queue_fake_journal_ack(
+    struct live *live, int64_t seq, world_recorded_fn *done, void *arg)
 {
     struct live_ack *ack = calloc(1, sizeof *ack);
 
@@ -126,45 +124,43 @@ static void acknowledge(struct live *live, int64_t seq, world_recorded_fn *done,
     ack->arg = arg;
     ack->seq = seq;
     DL_APPEND(live->acks, ack);
-    event_add(live->ack_turn, &(struct timeval){0, 0});
+    event_add(live->ack_timer, &(struct timeval){0, 0});
 }
 
-/* Records that fail are the group's business; nobody else says the rest. */
-static void tell_news(struct live *live)
+/* Logs the journal's pending warning, if any. Failed record writes are reported by their group. */
+static void log_journal_warning(struct live *live)
 {
     char text[GROUP_TEXT_MAX];
 
-    if (journal_news(live->journal, text, sizeof text)) {
-        log_write(
-            live->log,
-            &(struct world_log){.level = WORLD_WARNING, .event = "journal", .text = text});
+    if (journal_pop_warning(live->journal, text, sizeof text)) {
+        live_log(live, WORLD_WARNING, "journal", text);
     }
 }
 
-static void live_world_record(
+static void live_write_journal_records(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
-    struct live *live = live_of(world);
+    struct live *live = live_from_world(world);
 
     if (live->journal == NULL) {
-        acknowledge(live, count > 0 ? records[count - 1].seq : 0, done, arg);
+        queue_fake_journal_ack(live, count > 0 ? records[count - 1].seq : 0, done, arg);
         return;
     }
-    journal_record(
+    journal_queue_record_write(
         live->journal, group, names, records, count, live_world_now_ms(world),
         live_world_wall_ms(world), done, arg);
 }
 
-static void live_world_observe(
+static void live_record_probe_result(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
-    struct live *live = live_of(world);
+    struct live *live = live_from_world(world);
 
     if (live->journal != NULL) {
-        tell_news(live);
-        journal_observe(
+        log_journal_warning(live);
+        journal_queue_probe_result(
             live->journal, group, node, probe, outcome, latency_us, detail,
             live_world_now_ms(world), live_world_wall_ms(world));
     }
@@ -172,98 +168,43 @@ static void live_world_observe(
 
 static void live_world_log_line(struct world *world, const struct world_log *line)
 {
-    log_write(live_of(world)->log, line);
+    log_write(live_from_world(world)->log, line);
 }
 
-/* ---- What the kinds ask for ---------------------------------------------------------- */
-
-struct event_base *live_base(struct live *live)
+void live_log(struct live *live, enum world_level level, const char *event, const char *text)
 {
-    return live->base;
+    log_write(live->log, &(struct world_log){.level = level, .event = event, .text = text});
 }
 
-const struct config *live_config(struct live *live)
-{
-    return live->config;
-}
+/* ---- DNS and configuration ---- */
 
-struct live_curl *live_curl(struct live *live)
-{
-    return live->curl;
-}
-
-struct children *live_children(struct live *live)
-{
-    return live->children;
-}
-
-struct sessions *live_sessions(struct live *live)
-{
-    return live->sessions;
-}
-
-struct smtp_quits *live_smtp_quits(struct live *live)
-{
-    return live->smtp_quits;
-}
-
-struct lockout *live_lockout(struct live *live)
-{
-    return live->lockout;
-}
-
-int64_t live_wall_ms(struct live *live)
-{
-    return live->world.ops->wall_ms(&live->world);
-}
-
-struct announcer *live_announcer(struct live *live)
-{
-    return live->announcer;
-}
-
-const struct hooks_user *live_hooks_user(struct live *live)
-{
-    return &live->hooks_user;
-}
-
-struct runner_link *live_runner(struct live *live)
-{
-    return live->runner;
-}
-
-struct world *live_world(struct live *live)
-{
-    return &live->world;
-}
-
-/* When the files were written that the machine's names are in. */
-static void look_at_names(struct live_names *names)
+/* Reads the inode, size and change time of /etc/hosts and /etc/resolv.conf. */
+static void stat_resolver_files(struct resolver_files *resolver_files)
 {
     static const char *const files[] = {"/etc/hosts", RESOLV_CONF};
     struct stat info;
     size_t i;
 
-    memset(names, 0, sizeof *names);
+    memset(resolver_files, 0, sizeof *resolver_files);
     for (i = 0; i < sizeof files / sizeof files[0]; i++) {
         if (stat(files[i], &info) == 0) {
-            names->file[i].inode = info.st_ino;
-            names->file[i].size = info.st_size;
-            names->file[i].changed = info.st_ctim;
+            resolver_files->file[i].inode = info.st_ino;
+            resolver_files->file[i].size = info.st_size;
+            resolver_files->file[i].changed = info.st_ctim;
         }
     }
 }
 
-/* libevent reads them once; over months a name server or an address is another one. */
-static void read_names_anew(struct live *live)
+/* Reloads /etc/hosts and /etc/resolv.conf if they have changed; libevent reads them only once. */
+static void reload_resolver_files_if_changed(struct live *live)
 {
-    struct live_names now;
+    struct resolver_files now;
 
-    look_at_names(&now);
-    if (memcmp(&now, &live->names, sizeof now) == 0) {
+    stat_resolver_files(&now);
+    if (memcmp(&now, &live->resolver_files, sizeof now) == 0) {
         return;
     }
-    live->names = now;
+    live->resolver_files = now;
     evdns_base_clear_host_addresses(live->dns);
     evdns_base_clear_nameservers_and_suspend(live->dns);
     evdns_base_search_clear(live->dns);
@@ -271,14 +212,14 @@ static void read_names_anew(struct live *live)
     evdns_base_resume(live->dns);
 }
 
-/* Made when first needed: most configurations hold addresses only. NULL: no resolver. */
-struct evdns_base *live_dns(struct live *live)
+/* Returns the DNS resolver, or NULL. Creates it on first use: most configurations need no DNS. */
+struct evdns_base *live_dns_resolver(struct live *live)
 {
     if (live->dns != NULL) {
-        read_names_anew(live);
+        reload_resolver_files_if_changed(live);
         return live->dns;
     }
-    look_at_names(&live->names);
+    stat_resolver_files(&live->resolver_files);
     live->dns = evdns_base_new(
         live->base, EVDNS_BASE_INITIALIZE_NAMESERVERS | EVDNS_BASE_DISABLE_WHEN_INACTIVE);
     if (live->dns == NULL) {
@@ -290,22 +231,23 @@ struct evdns_base *live_dns(struct live *live)
     return live->dns;
 }
 
-const struct config_node *live_node(struct live *live, const char *group, const char *name)
+const struct config_node *live_find_node_config(
+    struct live *live, const char *group, const char *name)
 {
     return config_find_node(config_find_group(live->config, group), name);
 }
 
-/* ---- Birth and death ----------------------------------------------------------------- */
+/* ---- Creation and destruction ---- */
 
 static const struct world_ops live_ops = {
     .now_ms = live_world_now_ms,
-    .meter_ns = meter_ns,
+    .cpu_time_ns = live_world_cpu_time_ns,
     .wall_ms = live_world_wall_ms,
     .random = live_world_random_number,
     .start = request_start,
     .cancel = request_cancel,
-    .record = live_world_record,
-    .observe = live_world_observe,
+    .record = live_write_journal_records,
+    .observe = live_record_probe_result,
     .log = live_world_log_line,
 };
 
@@ -319,28 +261,28 @@ enum baton_err live_new(
     live->world.ops = &live_ops;
     live->base = setup->base;
     live->journal = setup->journal;
-    live->patient = setup->patient || is_clock_slow();
+    live->no_cpu_limit = setup->no_cpu_limit || is_reading_clock_expensive();
     live->config = config;
-    live->ack_turn = event_new(live->base, -1, 0, on_ack, live);
+    live->ack_timer = event_new(live->base, -1, 0, deliver_fake_journal_acks, live);
     live->children = children_new(live->base);
     live->announcer = announcer_new(live->base);
-    live->smtp_quits = smtp_quits_new(live->base);
+    live->smtp_quits = smtp_quit_list_new(live->base);
     live->lockout = lockout_new(
         setup->state_directory != NULL ? setup->state_directory : config->state_directory);
-    signal(SIGPIPE, SIG_IGN); /* a reader that has gone is an error of write, not our end */
+    signal(SIGPIPE, SIG_IGN); /* a write to a closed pipe must fail, not kill the process */
     err = log_new(
         config->log_to, (enum world_level)config->log_level, STDERR_FILENO, &live->log, error);
     if (err != BATON_OK) {
         goto out;
     }
-    /* Root can become whom it likes. */
+    /* Root can switch to the hook user itself, so it does not use the runner's socket. */
     live->runner =
         runner_link_new(setup->runner, geteuid() != 0 ? getenv("BATON_RUNNER_SOCKET") : NULL);
-    err = hooks_user_find(config->hooks_user, live->runner != NULL, &live->hooks_user, error);
-    if (err != BATON_OK) {
-        goto out;
+    err = hooks_look_up_user_account(
+        config->hooks_user, live->runner != NULL, &live->hooks_user, error);
+    if (err == BATON_OK) {
+        err = live_curl_new(live->base, &live->curl, error);
     }
-    err = live_curl_new(live->base, &live->curl, error);
     if (err != BATON_OK) {
         goto out;
     }
@@ -354,13 +296,13 @@ out:
 
 void live_free(struct world *world)
 {
-    struct live *live = world != NULL ? live_of(world) : NULL;
+    struct live *live = world != NULL ? live_from_world(world) : NULL;
     struct live_ack *ack, *ack_next;
 
     if (live == NULL) {
         return;
     }
-    /* The oldest first: one that made others cancels them itself. */
+    /* Cancel the oldest request first: a request that started other requests cancels them too. */
     while (live->requests != NULL) {
         request_cancel(world, live->requests->id);
     }
@@ -369,53 +311,51 @@ void live_free(struct world *world)
         DL_DELETE(live->acks, ack);
         free(ack);
     }
-    event_free(live->ack_turn);
+    event_free(live->ack_timer);
     guardian_link_free(live->guard);
     peer_listener_free(live->listener);
-    store_free(live->store);
+    store_free_etcd_client(live->store);
     sessions_free(live->sessions);
     lockout_free(live->lockout);
-    children_free(live->children, LIVE_PATIENCE_MS);
+    children_free(live->children, LIVE_SHUTDOWN_MS);
     announcer_free(live->announcer);
-    smtp_quits_free(live->smtp_quits, LIVE_PATIENCE_MS);
+    smtp_finish_pending_quits_and_free(live->smtp_quits, LIVE_SHUTDOWN_MS);
     pinger_free(live->pinger);
     live_curl_free(live->curl);
     if (live->dns != NULL) {
         evdns_base_free(live->dns, 0);
     }
     runner_link_free(live->runner);
-    log_free(live->log, LIVE_PATIENCE_MS);
+    log_free(live->log, LIVE_SHUTDOWN_MS);
     free(live);
 }
 
 bool live_can_run_hooks_as(struct world *world, const char *user)
 {
-    const struct live *live = live_of(world);
+    const struct live *live = live_from_world(world);
     struct hooks_user wanted;
     struct baton_error error;
 
-    return hooks_user_find(user, live->runner != NULL, &wanted, &error) == BATON_OK &&
+    return hooks_look_up_user_account(user, live->runner != NULL, &wanted, &error) == BATON_OK &&
            (live->runner == NULL || wanted.uid == live->hooks_user.uid);
 }
 
 void live_set_config(struct world *world, const struct config *config)
 {
-    struct live *live = live_of(world);
+    struct live *live = live_from_world(world);
     struct baton_error error = {0};
 
     live->config = config;
     log_set_level(live->log, (enum world_level)config->log_level);
-    sessions_reload(live->sessions);
+    sessions_reload_transport_config(live->sessions);
     if (live->guard != NULL && config->peers != NULL) {
-        guardian_link_send(live->guard);
+        guardian_link_resend_config(live->guard);
     }
     if (live->listener != NULL) {
         peer_listener_reload(live->listener);
     }
-    if (hooks_user_find(config->hooks_user, live->runner != NULL, &live->hooks_user, &error) !=
-        BATON_OK) {
-        live_world_log_line(
-            world,
-            &(struct world_log){.level = WORLD_ALERT, .event = "config", .text = error.text});
+    if (hooks_look_up_user_account(
+            config->hooks_user, live->runner != NULL, &live->hooks_user, &error) != BATON_OK) {
+        live_log(live, WORLD_ALERT, "config", error.text);
     }
 }

@@ -1,8 +1,7 @@
-/* The live world: libevent's loop, libcurl on it, processes, netlink, journal, log.
+/* The live world: executes the engine's requests with real I/O on libevent's event loop.
  *
- * See world.h for what every world keeps. Callbacks here cast, look at the timeout
- * first, make a result and hand it on; they decide nothing.
- */
+ * See world.h for the contract that every world implements. Callbacks in this layer check the
+ * timeout, build a result and pass it to the engine; they make no decisions. */
 #ifndef BATON_LIVE_LIVE_H
 #define BATON_LIVE_LIVE_H
 
@@ -15,11 +14,11 @@ struct event_base;
 
 struct live_setup {
     struct event_base *base;
-    struct journal *journal;     /* may be NULL (tests): records are acknowledged unwritten */
-    const struct config *config; /* transports of the nodes, hooks, secrets, log; borrowed */
-    const char *state_directory; /* NULL, or batond's own, if the configuration names another */
-    int runner;   /* 0, or a connection to one, see runner_link.h; the world's own then */
-    bool patient; /* no other group waits for a script: it may take its time */
+    struct journal *journal;     /* NULL in tests: records are acknowledged, not written */
+    const struct config *config; /* node transports, hooks, secrets, log; borrowed */
+    const char *state_directory; /* overrides the configured state directory; may be NULL */
+    int runner;                  /* socket to baton-runner, closed by live_free; 0: none */
+    bool no_cpu_limit;           /* disables the limit on a policy's CPU time */
 };
 
 enum baton_err live_new(
@@ -28,14 +27,14 @@ enum baton_err live_new(
 /* Cancels all requests, kills and reaps all children, flushes the log. */
 void live_free(struct world *world);
 
-/* Can hooks run as `user` (NULL: the default) from now on? Only root can change their user. */
+/* Returns true if hooks can run as `user` (NULL: the default). Only root can change the user. */
 bool live_can_run_hooks_as(struct world *world, const char *user);
 
-/* Another configuration from now on (reload); running requests end as they began. The caller has
- * asked live_can_run_hooks_as. */
+/* Switches to a reloaded configuration; running requests are not affected. The caller must have
+ * checked live_can_run_hooks_as. */
 void live_set_config(struct world *world, const struct config *config);
 
-/* A number that differs from one machine to another, and with each boot; 0: not known. */
-uint32_t live_machine(void);
+/* Returns a number that differs between machines and between boots, or 0 if it is unknown. */
+uint32_t live_hash_boot_id_and_netns(void);
 
 #endif

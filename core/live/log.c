@@ -2,12 +2,12 @@
 
 #include "base/date.h"
 #include "base/text.h"
+#include "live/util.h"
 #include "system/journald.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +18,7 @@
 
 struct entry {
     int priority;
-    char group[GROUP_NAME_MAX], node[GROUP_NAME_MAX], event[GROUP_NAME_MAX]; /* for journald */
+    char group[GROUP_NAME_MAX], node[GROUP_NAME_MAX], event[GROUP_NAME_MAX]; /* journald fields */
     char text[];
 };
 
@@ -26,163 +26,114 @@ struct log {
     enum config_log_to to;
     enum world_level level;
     int fd;
-    pthread_t writer;
+    pthread_t writer_thread;
     pthread_mutex_t lock;
-    pthread_cond_t some, end;             /* there are lines to write; the writer has ended */
-    struct entry *queue[LOG_QUEUE_LINES]; /* a ring */
+    pthread_cond_t has_work, writer_ended; /* signal a queued line; the writer thread's exit */
+    struct entry *queue[LOG_QUEUE_LINES];  /* ring buffer */
     int first, count;
-    long dropped, dropped_unsaid;
+    long dropped_unreported;
     bool closing, ended;
-    bool given_up; /* nobody waits for the writer: it frees the log */
+    bool abandoned; /* log_free timed out; the writer thread frees the log */
 };
 
-/* ---- One line ------------------------------------------------------------------------ */
+/* ---- Formatting a line ---- */
 
-static const char *level_name(enum world_level level)
-{
-    static const char *const names[] = {
-        [WORLD_DEBUG] = "debug",
-        [WORLD_INFO] = "info",
-        [WORLD_WARNING] = "warning",
-        [WORLD_ALERT] = "alert",
-    };
-
-    return (unsigned)level < sizeof names / sizeof names[0] ? names[level] : "info";
-}
-
-static int level_priority(enum world_level level)
-{
-    static const int priorities[] = {
-        [WORLD_DEBUG] = LOG_DEBUG,
-        [WORLD_INFO] = LOG_INFO,
-        [WORLD_WARNING] = LOG_WARNING,
-        [WORLD_ALERT] = LOG_ALERT,
-    };
-
-    return (unsigned)level < sizeof priorities / sizeof priorities[0] ? priorities[level]
-                                                                      : LOG_INFO;
-}
-
-struct text {
-    char *at;
-    size_t len, size;
+static const struct {
+    const char *name;
+    int priority; /* for syslog and journald */
+} levels[] = {
+    [WORLD_DEBUG] = {"debug", LOG_DEBUG},
+    [WORLD_INFO] = {"info", LOG_INFO},
+    [WORLD_WARNING] = {"warning", LOG_WARNING},
+    [WORLD_ALERT] = {"alert", LOG_ALERT},
 };
 
-static void log_put(struct text *text, const char *piece, size_t len)
-{
-    size_t room = text->size - 1 - text->len;
-
-    len = len < room ? len : room;
-    memcpy(text->at + text->len, piece, len);
-    text->len += len;
-    text->at[text->len] = 0;
-}
-
-static void put_string(struct text *text, const char *piece)
-{
-    log_put(text, piece, strlen(piece));
-}
-
-static void log_put_quoted(struct text *text, const char *value)
+static void append_quoted(struct text_buffer *text, const char *value)
 {
     const unsigned char *c;
-    char escaped[8];
 
-    put_string(text, "\"");
+    text_append(text, "\"");
     for (c = (const unsigned char *)value; *c != 0 && text->len < text->size - 1; c++) {
         if (*c == '"' || *c == '\\') {
-            snprintf(escaped, sizeof escaped, "\\%c", *c);
+            text_append(text, "\\%c", *c);
         } else if (*c == '\n') {
-            snprintf(escaped, sizeof escaped, "\\n");
+            text_append(text, "\\n");
         } else if (*c == '\t') {
-            snprintf(escaped, sizeof escaped, "\\t");
+            text_append(text, "\\t");
         } else if (*c < ' ' || *c == 0x7f) {
-            snprintf(escaped, sizeof escaped, "\\x%02x", *c);
+            text_append(text, "\\x%02x", *c);
         } else {
-            snprintf(escaped, sizeof escaped, "%c", *c);
+            text_append(text, "%c", *c);
         }
-        put_string(text, escaped);
     }
-    put_string(text, "\"");
+    text_append(text, "\"");
 }
 
-static void put_pair(struct text *text, const char *name, const char *value, bool always_quote)
+static void append_key_value(
+    struct text_buffer *text, const char *name, const char *value, bool always_quote)
 {
     const char *plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/@+";
 
     if (value == NULL || value[0] == 0) {
         return;
     }
-    if (text->len > 0 && text->at[text->len - 1] != '>') {
-        put_string(text, " ");
-    }
-    put_string(text, name);
-    put_string(text, "=");
+    text_append(text, " %s=", name);
     if (always_quote || value[strspn(value, plain)] != 0) {
-        log_put_quoted(text, value);
+        append_quoted(text, value);
     } else {
-        put_string(text, value);
+        text_append(text, "%s", value);
     }
-}
-
-static void put_time(struct text *text, int64_t wall_ms)
-{
-    char when[DATE_SIZE];
-
-    put_pair(text, "time", date_text(wall_ms, true, when), false);
 }
 
 size_t log_format(
     enum config_log_to to, int64_t wall_ms, const struct world_log *line, char *text, size_t size)
 {
-    static const char mark[] = "…\"";
-    struct text all = {.at = text, .size = size};
-    char priority[16];
+    static const char ellipsis[] = "…\"";
+    struct text_buffer all = {.text = text, .size = size};
+    char when[DATE_SIZE];
 
-    text[0] = 0;
     if (to == CONFIG_LOG_JOURNALD) {
-        snprintf(priority, sizeof priority, "<%d>", level_priority(line->level));
-        put_string(&all, priority);
+        text_append(&all, "<%d>", levels[line->level].priority);
     } else if (to == CONFIG_LOG_STDERR) {
-        put_time(&all, wall_ms);
+        text_append(&all, "time=%s ", date_format(wall_ms, true, when));
     }
-    put_pair(&all, "level", level_name(line->level), false);
-    put_pair(&all, "group", line->group, false);
-    put_pair(&all, "node", line->node, false);
-    put_pair(&all, "event", line->event, false);
-    put_pair(&all, "text", line->text, true);
-    if (all.len == size - 1 && size > sizeof mark) {
-        memcpy(text + size - sizeof mark, mark, sizeof mark);
+    text_append(&all, "level=%s", levels[line->level].name);
+    append_key_value(&all, "group", line->group, false);
+    append_key_value(&all, "node", line->node, false);
+    append_key_value(&all, "event", line->event, false);
+    append_key_value(&all, "text", line->text, true);
+    if (all.len >= size - 1 && size > sizeof ellipsis) {
+        memcpy(text + size - sizeof ellipsis, ellipsis, sizeof ellipsis);
     }
-    text_mend(text);
+    text_repair_utf8(text);
     return strlen(text);
 }
 
-/* ---- The writer ---------------------------------------------------------------------- */
+/* ---- Writer thread ---- */
 
 static void write_whole_line(int fd, const char *text, size_t len)
 {
     while (len > 0) {
-        ssize_t put_now = write(fd, text, len);
+        ssize_t written = write(fd, text, len);
 
-        if (put_now > 0) {
-            text += put_now;
-            len -= (size_t)put_now;
-        } else if (put_now < 0 && errno == EAGAIN) {
+        if (written > 0) {
+            text += written;
+            len -= (size_t)written;
+        } else if (written < 0 && errno == EAGAIN) {
             struct pollfd wait = {.fd = fd, .events = POLLOUT};
 
             poll(&wait, 1, -1);
-        } else if (put_now >= 0 || errno != EINTR) {
-            return; /* nobody reads any more; there is nowhere to say so */
+        } else if (written >= 0 || errno != EINTR) {
+            return; /* the log's reader is gone, and the error can't be logged */
         }
     }
 }
 
-static bool send_entry(const struct entry *entry)
+static bool send_to_journald(const struct entry *entry)
 {
     struct journald_line line = {
         .priority = entry->priority,
-        .message = entry->text + strlen("<6>"), /* That prefix is for standard error. */
+        .message = entry->text + strlen("<6>"), /* skip the priority prefix for stderr */
         .group = entry->group,
         .node = entry->node,
         .event = entry->event,
@@ -191,35 +142,28 @@ static bool send_entry(const struct entry *entry)
     return journald_send(&line);
 }
 
-/* Frees the entry. */
+/* Writes an entry to syslog, journald or the log's descriptor, and frees the entry. */
 static void write_entry(const struct log *log, struct entry *entry)
 {
     if (log->to == CONFIG_LOG_SYSLOG) {
         syslog(entry->priority, "%s", entry->text);
-    } else if (log->to != CONFIG_LOG_JOURNALD || !send_entry(entry)) {
+    } else if (log->to != CONFIG_LOG_JOURNALD || !send_to_journald(entry)) {
         size_t len = strlen(entry->text);
 
-        entry->text[len] = '\n'; /* in place of its 0: one write, so that lines never mix */
+        entry->text[len] = '\n'; /* replaces the NUL: a single write keeps lines from mixing */
         write_whole_line(log->fd, entry->text, len + 1);
     }
     free(entry);
 }
 
-static int64_t wall_now_ms(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
-static struct entry *entry_new(const struct log *log, const struct world_log *line)
+static struct entry *log_entry_new(const struct log *log, const struct world_log *line)
 {
     char text[LOG_LINE_MAX];
-    size_t len = log_format(log->to, wall_now_ms(), line, text, sizeof text);
+    size_t len =
+        log_format(log->to, util_read_clock_us(CLOCK_REALTIME) / 1000, line, text, sizeof text);
     struct entry *entry = malloc(sizeof *entry + len + 1);
 
-    entry->priority = level_priority(line->level);
+    entry->priority = levels[line->level].priority;
     text_copy(entry->group, sizeof entry->group, line->group != NULL ? line->group : "");
     text_copy(entry->node, sizeof entry->node, line->node != NULL ? line->node : "");
     text_copy(entry->event, sizeof entry->event, line->event != NULL ? line->event : "");
@@ -227,17 +171,17 @@ static struct entry *entry_new(const struct log *log, const struct world_log *li
     return entry;
 }
 
-static void write_dropped(const struct log *log, long dropped)
+static void warn_about_dropped_log_lines(const struct log *log, long dropped)
 {
-    char sentence[100];
-    struct world_log line = {.level = WORLD_WARNING, .event = "log", .text = sentence};
+    char warning[100];
+    struct world_log line = {.level = WORLD_WARNING, .event = "log", .text = warning};
 
     snprintf(
-        sentence, sizeof sentence,
+        warning, sizeof warning,
         "%ld lines dropped: the log could not be written fast "
         "enough",
         dropped);
-    write_entry(log, entry_new(log, &line));
+    write_entry(log, log_entry_new(log, &line));
 }
 
 static void log_destroy(struct log *log)
@@ -247,25 +191,25 @@ static void log_destroy(struct log *log)
     for (i = 0; i < log->count; i++) {
         free(log->queue[(log->first + i) % LOG_QUEUE_LINES]);
     }
-    pthread_cond_destroy(&log->some);
-    pthread_cond_destroy(&log->end);
+    pthread_cond_destroy(&log->has_work);
+    pthread_cond_destroy(&log->writer_ended);
     pthread_mutex_destroy(&log->lock);
     free(log);
 }
 
-static void *writer(void *arg)
+static void *run_log_writer(void *arg)
 {
     struct log *log = arg;
     struct entry *entry;
-    bool given_up;
+    bool abandoned;
     long dropped;
 
     pthread_mutex_lock(&log->lock);
     for (;;) {
         while (log->count == 0 && !log->closing) {
-            pthread_cond_wait(&log->some, &log->lock);
+            pthread_cond_wait(&log->has_work, &log->lock);
         }
-        if (log->given_up || (log->count == 0 && log->dropped_unsaid == 0)) {
+        if (log->abandoned || (log->count == 0 && log->dropped_unreported == 0)) {
             break;
         }
         entry = NULL;
@@ -274,29 +218,29 @@ static void *writer(void *arg)
             log->first = (log->first + 1) % LOG_QUEUE_LINES;
             log->count--;
         }
-        /* Said where the gap is: behind the lines that were in the queue before it. */
-        dropped = log->count == 0 ? log->dropped_unsaid : 0;
-        log->dropped_unsaid -= dropped;
+        /* Report dropped lines where the gap is: after the lines that were queued before it. */
+        dropped = log->count == 0 ? log->dropped_unreported : 0;
+        log->dropped_unreported -= dropped;
         pthread_mutex_unlock(&log->lock);
         if (entry != NULL) {
             write_entry(log, entry);
         }
         if (dropped > 0) {
-            write_dropped(log, dropped);
+            warn_about_dropped_log_lines(log, dropped);
         }
         pthread_mutex_lock(&log->lock);
     }
-    given_up = log->given_up;
+    abandoned = log->abandoned;
     log->ended = true;
-    pthread_cond_signal(&log->end);
+    pthread_cond_signal(&log->writer_ended);
     pthread_mutex_unlock(&log->lock);
-    if (given_up) {
+    if (abandoned) {
         log_destroy(log);
     }
     return NULL;
 }
 
-/* ---- The loop's side ----------------------------------------------------------------- */
+/* ---- Functions called from the event loop ---- */
 
 enum baton_err log_new(
     enum config_log_to to, enum world_level level, int fd, struct log **out,
@@ -304,32 +248,24 @@ enum baton_err log_new(
 {
     struct log *log = calloc(1, sizeof *log);
     pthread_condattr_t steady;
-    pthread_attr_t attributes;
-    sigset_t all, before;
     int failed;
 
-    log->to = to == CONFIG_LOG_STDERR && journald_is_behind(fd) ? CONFIG_LOG_JOURNALD : to;
+    log->to = to == CONFIG_LOG_STDERR && journald_is_connected_to_fd(fd) ? CONFIG_LOG_JOURNALD : to;
     log->level = level;
     log->fd = fd;
     pthread_mutex_init(&log->lock, NULL);
-    pthread_cond_init(&log->some, NULL);
+    pthread_cond_init(&log->has_work, NULL);
     pthread_condattr_init(&steady);
     pthread_condattr_setclock(&steady, CLOCK_MONOTONIC);
-    pthread_cond_init(&log->end, &steady);
+    pthread_cond_init(&log->writer_ended, &steady);
     pthread_condattr_destroy(&steady);
     if (to == CONFIG_LOG_SYSLOG) {
         openlog("batond", LOG_PID, LOG_DAEMON);
     }
-    pthread_attr_init(&attributes);
-    pthread_attr_setstacksize(&attributes, LOG_STACK_BYTES);
-    sigfillset(&all); /* signals are for the loop */
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    failed = pthread_create(&log->writer, &attributes, writer, log);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_attr_destroy(&attributes);
+    failed = util_start_thread(&log->writer_thread, LOG_STACK_BYTES, run_log_writer, log);
     if (failed != 0) {
         log_destroy(log);
-        return baton_fail(error, BATON_IO, "no thread for the log: %s", strerror(failed));
+        return baton_fail(error, BATON_IO, "can't start the logging thread: %s", strerror(failed));
     }
     *out = log;
     return BATON_OK;
@@ -342,18 +278,17 @@ void log_write(struct log *log, const struct world_log *line)
     if (line->level < log->level) {
         return;
     }
-    entry = entry_new(log, line);
+    entry = log_entry_new(log, line);
     pthread_mutex_lock(&log->lock);
-    /* While a gap has not been told, what follows belongs to it. */
-    if (log->count == LOG_QUEUE_LINES || log->dropped_unsaid > 0) {
-        log->dropped++;
-        log->dropped_unsaid++;
+    /* After an overflow, keep dropping lines until the writer has reported the gap. */
+    if (log->count == LOG_QUEUE_LINES || log->dropped_unreported > 0) {
+        log->dropped_unreported++;
         free(entry);
     } else {
         log->queue[(log->first + log->count) % LOG_QUEUE_LINES] = entry;
         log->count++;
     }
-    pthread_cond_signal(&log->some);
+    pthread_cond_signal(&log->has_work);
     pthread_mutex_unlock(&log->lock);
 }
 
@@ -362,44 +297,28 @@ void log_set_level(struct log *log, enum world_level level)
     log->level = level;
 }
 
-long log_dropped(struct log *log)
+void log_free(struct log *log, int timeout_ms)
 {
-    long dropped;
-
-    pthread_mutex_lock(&log->lock);
-    dropped = log->dropped;
-    pthread_mutex_unlock(&log->lock);
-    return dropped;
-}
-
-void log_free(struct log *log, int patience_ms)
-{
-    struct timespec until;
-    int late = 0;
+    int64_t end_us = util_read_clock_us(CLOCK_MONOTONIC) + timeout_ms * INT64_C(1000);
+    struct timespec until = {end_us / 1000000, end_us % 1000000 * 1000};
+    int wait_error = 0;
 
     if (log == NULL) {
         return;
     }
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += patience_ms / 1000;
-    until.tv_nsec += (long)(patience_ms % 1000) * 1000000;
-    if (until.tv_nsec >= 1000000000) {
-        until.tv_sec++;
-        until.tv_nsec -= 1000000000;
-    }
     pthread_mutex_lock(&log->lock);
     log->closing = true;
-    pthread_cond_signal(&log->some);
-    while (!log->ended && late != ETIMEDOUT) {
-        late = pthread_cond_timedwait(&log->end, &log->lock, &until);
+    pthread_cond_signal(&log->has_work);
+    while (!log->ended && wait_error != ETIMEDOUT) {
+        wait_error = pthread_cond_timedwait(&log->writer_ended, &log->lock, &until);
     }
-    log->given_up = !log->ended;
-    if (log->given_up) {
-        pthread_detach(log->writer);
+    log->abandoned = !log->ended;
+    if (log->abandoned) {
+        pthread_detach(log->writer_thread);
         pthread_mutex_unlock(&log->lock);
         return;
     }
     pthread_mutex_unlock(&log->lock);
-    pthread_join(log->writer, NULL);
+    pthread_join(log->writer_thread, NULL);
     log_destroy(log);
 }

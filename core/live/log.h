@@ -1,16 +1,14 @@
-/* Where log lines go: stderr, syslog or journald, by a thread of their own.
+/* Writes log lines to stderr, syslog or journald from a separate thread.
  *
- * A terminal that is stopped or a disk that hangs never blocks the loop: lines wait in a
- * bounded queue, and where it is full they are dropped, counted, and the count is written
- * once there is room. One line an event, logfmt:
+ * A stopped terminal or a hanging disk never blocks the event loop. Lines wait in a bounded queue;
+ * if it is full they are dropped, and their number is logged later. Each event is one logfmt line:
  *
  *   time=2026-11-24T22:22:11.123Z level=info group=mail node=server01 event=step text="…"
  *
- * syslog and journald bring their own time, so it is left out there. Control characters
- * are escaped: what a server says can't forge a line.
+ * The time is omitted for syslog and journald, which add their own. Control characters are escaped,
+ * so that text from a server can't forge a line.
  *
- * journald gets group, node and event as fields, too; also if stderr is chosen and leads there.
- */
+ * journald also gets group, node and event as fields, even if it is reached through stderr. */
 #ifndef BATON_LIVE_LOG_H
 #define BATON_LIVE_LOG_H
 
@@ -21,27 +19,23 @@
 struct log;
 
 #define LOG_QUEUE_LINES 1024
-#define LOG_LINE_MAX    4096 /* bytes; a longer line is cut and marked with … */
+#define LOG_LINE_MAX    4096 /* bytes; a longer line is truncated and ends with "…" */
 
-/* Lines below `level` are not written. `fd` is written to if `to` is stderr, or if journald can't
- * be reached; it is borrowed. */
+/* Creates a log that discards lines below `level`. `fd` is borrowed, and is written to if `to` is
+ * stderr or if journald can't be reached. */
 enum baton_err log_new(
     enum config_log_to to, enum world_level level, int fd, struct log **out,
     struct baton_error *error);
 
-/* Writes what waits, for at most `patience_ms`; then gives up on it. */
-void log_free(struct log *log, int patience_ms);
+/* Flushes queued lines for at most `timeout_ms`, discards the rest, and frees the log. */
+void log_free(struct log *log, int timeout_ms);
 
-/* Never blocks. */
+/* Queues a line for the writer thread. Never blocks. */
 void log_write(struct log *log, const struct world_log *line);
 
 void log_set_level(struct log *log, enum world_level level);
 
-/* How many lines were dropped since the start. */
-long log_dropped(struct log *log);
-
-/* The text of one line without its end, as written: for the writer and its test. Returns
- * its length. */
+/* Formats a log line, without a newline, and returns its length. Exported for tests. */
 size_t log_format(
     enum config_log_to to, int64_t wall_ms, const struct world_log *line, char *text, size_t size);
 

@@ -1,5 +1,5 @@
-/* The table of requests: see request.h. */
-#include "live/internal.h"
+/* Starts, times out, completes and cancels the engine's I/O requests; see request.h. */
+#include "live/request.h"
 
 #include <assert.h>
 #include <stddef.h>
@@ -7,18 +7,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIVE_REQUESTS_MAX 65536 /* at once; more are answered "too many" */
-#define LIVE_LATE_MS      500   /* after its deadline an observation still counts */
+#define LIVE_REQUESTS_MAX 65536 /* limit on concurrent requests; further ones fail */
+#define LIVE_LATE_MS      500   /* a result later than this after the deadline is stale */
 
-/* The answer of a request that ended before `start` returned, with its texts behind it. */
+/* Saved result of a request that ended before `start` returned, followed by its strings. */
 struct live_answer {
     struct world_result result;
     char text[];
 };
 
-/* `node`: NULL, or where the request is carried out. This process sets the addresses of the local
- * node itself, because its children do not get the capability for that. */
-static const struct live_kind *kind_of(
+/* Selects the handler of a request that runs on `node` (NULL: no node). This process configures the
+ * local node's addresses itself, because its children do not inherit CAP_NET_ADMIN. */
+static const struct live_kind *select_request_handler(
     const struct config_node *node, const struct world_request *wanted)
 {
     enum world_kind kind = wanted->kind;
@@ -42,18 +42,11 @@ static const struct live_kind *kind_of(
     return kinds[kind];
 }
 
-/* Off the table, so that nobody finds it any more. */
-static void request_unlist(struct live_request *request)
+/* Stops the request's deadline timer and removes the request from the table. */
+static void unregister_request(struct live_request *request)
 {
-    event_del(request->deadline);
+    event_del(&request->deadline);
     HASH_DEL(request->live->requests, request);
-}
-
-static size_t size_of(const struct live_kind *kind)
-{
-    size_t align = _Alignof(max_align_t);
-
-    return (kind->size + align - 1) / align * align;
 }
 
 static void request_free(struct live_request *request)
@@ -63,9 +56,9 @@ static void request_free(struct live_request *request)
     free(request);
 }
 
-/* It ended long after its deadline: this process stood still meanwhile (suspended, stopped, or
- * without processor time), and neither an answer nor silence says anything of now. */
-static bool is_old(const struct live_request *request, char *why, size_t size)
+/* Returns true if a probe or check ended long after its deadline. This process was then suspended,
+ * stopped or starved of CPU, so neither a response nor a timeout describes the current state. */
+static bool is_result_long_past_deadline(const struct live_request *request, char *why, size_t size)
 {
     int64_t age_ms = (live_now_us() - request->began_us) / 1000;
 
@@ -73,16 +66,19 @@ static bool is_old(const struct live_request *request, char *why, size_t size)
         return false;
     }
     snprintf(
-        why, size, "asked %.1f s ago; this process was stalled since then", (double)age_ms / 1000);
+        why, size,
+        "result discarded: requested %.1f s ago, and this process was stalled since then",
+        (double)age_ms / 1000);
     return true;
 }
 
-static void request_finish(struct live_request *request, const struct world_result *result)
+static void deliver_result_and_free_request(
+    struct live_request *request, const struct world_result *result)
 {
     struct world_result full = *result;
     char why[100];
 
-    if (is_old(request, why, sizeof why)) {
+    if (is_result_long_past_deadline(request, why, sizeof why)) {
         full = (struct world_result){.outcome = WORLD_UNKNOWN, .code = -1, .detail = why};
     }
     if (full.latency_us == 0) {
@@ -91,12 +87,12 @@ static void request_finish(struct live_request *request, const struct world_resu
     full.detail = full.detail != NULL ? full.detail : "";
     full.out = full.out != NULL ? full.out : "";
     full.err = full.err != NULL ? full.err : "";
-    request_unlist(request);
+    unregister_request(request);
     request->done(request->arg, request->id, &full);
     request_free(request);
 }
 
-static char *text_keep(char *at, const char **text, size_t len)
+static char *copy_result_text(char *at, const char **text, size_t len)
 {
     memcpy(at, *text != NULL ? *text : "", len);
     at[len] = 0;
@@ -104,8 +100,8 @@ static char *text_keep(char *at, const char **text, size_t len)
     return at + len + 1;
 }
 
-/* Keep a copy until the next turn of the loop. */
-static void request_defer(struct live_request *request, const struct world_result *result)
+/* Copies the result, and schedules its delivery for the next event loop iteration. */
+static void defer_result(struct live_request *request, const struct world_result *result)
 {
     size_t detail_len = result->detail != NULL ? strlen(result->detail) : 0;
     size_t out_len = result->out != NULL ? result->out_len : 0;
@@ -114,15 +110,15 @@ static void request_defer(struct live_request *request, const struct world_resul
     char *at;
 
     answer->result = *result;
-    at = text_keep(answer->text, &answer->result.detail, detail_len);
-    at = text_keep(at, &answer->result.out, out_len);
-    text_keep(at, &answer->result.err, err_len);
+    at = copy_result_text(answer->text, &answer->result.detail, detail_len);
+    at = copy_result_text(at, &answer->result.out, out_len);
+    copy_result_text(at, &answer->result.err, err_len);
     if (answer->result.latency_us == 0) {
         answer->result.latency_us = live_now_us() - request->began_us;
     }
     request->answer = answer;
-    /* Not event_active: a chain of such answers would never let the loop look at sockets. */
-    event_add(request->deadline, &(struct timeval){0, 0});
+    /* Use a timer, not event_active: a chain of deferred results would starve socket events. */
+    event_add(&request->deadline, &(struct timeval){0, 0});
 }
 
 void live_request_end(struct live_request *request, const struct world_result *result)
@@ -130,13 +126,13 @@ void live_request_end(struct live_request *request, const struct world_result *r
     assert(!request->ended);
     request->ended = true;
     if (request->starting) {
-        request_defer(request, result);
+        defer_result(request, result);
     } else {
-        request_finish(request, result);
+        deliver_result_and_free_request(request, result);
     }
 }
 
-void live_request_say(
+void live_request_end_printf(
     struct live_request *request, enum world_outcome outcome, int code, const char *format, ...)
 {
     char text[512];
@@ -149,7 +145,7 @@ void live_request_say(
     live_request_end(request, &result);
 }
 
-static void on_deadline(evutil_socket_t fd, short what, void *arg)
+static void on_request_deadline(evutil_socket_t fd, short what, void *arg)
 {
     struct live_request *request = arg;
     char text[128] = "";
@@ -160,17 +156,17 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     if (request->answer != NULL) {
-        request_finish(request, &request->answer->result);
+        deliver_result_and_free_request(request, &request->answer->result);
         return;
     }
     left_us = request->began_us + request->timeout_ms * 1000 - live_now_us();
-    if (left_us <= 0 && request->patience_ms > request->timeout_ms &&
+    if (left_us <= 0 && request->response_timeout_ms > request->timeout_ms &&
         request->kind->is_connected != NULL && request->kind->is_connected(request)) {
-        left_us += (request->patience_ms - request->timeout_ms) * 1000;
-        request->timeout_ms = request->patience_ms;
+        left_us += (request->response_timeout_ms - request->timeout_ms) * 1000;
+        request->timeout_ms = request->response_timeout_ms;
     }
-    if (left_us > 0) { /* libevent's clock is coarse */
-        event_add(request->deadline, &(struct timeval){left_us / 1000000, left_us % 1000000});
+    if (left_us > 0) { /* the timer fired early, because libevent's clock is coarse */
+        util_set_timer_us(&request->deadline, left_us);
         return;
     }
     if (request->kind->at_deadline != NULL) {
@@ -180,28 +176,26 @@ static void on_deadline(evutil_socket_t fd, short what, void *arg)
         snprintf(text, sizeof text, "timed out after %.6g s", (double)request->timeout_ms / 1000);
     }
     request->ended = true;
-    request_finish(request, &result);
+    deliver_result_and_free_request(request, &result);
 }
 
-/* Kind's struct and its deadline's event in one piece of memory, which is all zero. */
+/* Allocates and registers a request, zeroed except for its head. */
 static struct live_request *request_new(struct live *live, const struct live_kind *kind)
 {
-    void *memory = calloc(1, size_of(kind) + event_get_struct_event_size());
-    struct live_request *request = memory;
+    struct live_request *request = calloc(1, kind->size);
 
     request->live = live;
     request->kind = kind;
     request->id = ++live->last_id;
     request->began_us = live_now_us();
-    request->deadline = (struct event *)((char *)memory + size_of(kind));
-    event_assign(request->deadline, live->base, -1, 0, on_deadline, request);
+    event_assign(&request->deadline, live->base, -1, 0, on_request_deadline, request);
     HASH_ADD(hh, live->requests, id, sizeof request->id, request);
     return request;
 }
 
-/* Until a whole millisecond of the loop's clock: the timers of many groups then wake it at once,
- * and not one after the other. */
-static struct timeval rounded_up(struct live *live, int64_t timeout_ms)
+/* Rounds a timeout up to end on a whole millisecond of the event loop's clock, so that the timers
+ * of many groups fire in a single wakeup. */
+static struct timeval round_up_timeout(struct live *live, int64_t timeout_ms)
 {
     struct timeval timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000}, now;
 
@@ -211,15 +205,16 @@ static struct timeval rounded_up(struct live *live, int64_t timeout_ms)
     return timeout;
 }
 
-/* False: `why` says why the request is not carried out. */
-static bool check_request(
+/* Returns true if the request can be started; otherwise writes the reason to `why`. */
+static bool can_start_request(
     const struct live *live, const struct world_request *wanted, const struct config_node *node,
     char *why, size_t size)
 {
-    const char *name = world_node(wanted);
+    const char *name = world_request_target_node(wanted);
 
     if (HASH_COUNT(live->requests) >= LIVE_REQUESTS_MAX) {
-        snprintf(why, size, "%d requests are already running", LIVE_REQUESTS_MAX);
+        snprintf(
+            why, size, "too many concurrent requests: %d are already running", LIVE_REQUESTS_MAX);
     } else if (name != NULL && node == NULL) {
         snprintf(why, size, "the configuration has no node %s in this group", name);
     } else if (node != NULL && node->transport == CONFIG_PEER) {
@@ -227,7 +222,7 @@ static bool check_request(
     } else if (
         wanted->kind == WORLD_EXEC &&
         (wanted->u.exec.argv == NULL || wanted->u.exec.argv[0] == NULL)) {
-        snprintf(why, size, "no program named");
+        snprintf(why, size, "the command is empty");
     } else {
         return true;
     }
@@ -237,25 +232,26 @@ static bool check_request(
 uint64_t request_start(
     struct world *world, const struct world_request *wanted, world_done_fn *done, void *arg)
 {
-    struct live *live = live_of(world);
-    const char *name = world_node(wanted);
-    const struct config_node *node = name != NULL ? live_node(live, wanted->group, name) : NULL;
+    struct live *live = live_from_world(world);
+    const char *name = world_request_target_node(wanted);
+    const struct config_node *node =
+        name != NULL ? live_find_node_config(live, wanted->group, name) : NULL;
     char why[384] = "";
-    bool valid = check_request(live, wanted, node, why, sizeof why);
+    bool valid = can_start_request(live, wanted, node, why, sizeof why);
     struct live_request *request =
-        request_new(live, valid ? kind_of(node, wanted) : &live_kind_sleep);
+        request_new(live, valid ? select_request_handler(node, wanted) : &live_kind_sleep);
     int64_t timeout_ms = wanted->timeout_ms > 0 ? wanted->timeout_ms : 0;
-    struct timeval timeout = rounded_up(live, timeout_ms);
+    struct timeval timeout = round_up_timeout(live, timeout_ms);
 
     request->done = done;
     request->arg = arg;
     request->timeout_ms = timeout_ms;
-    request->patience_ms = wanted->patience_ms;
+    request->response_timeout_ms = wanted->response_timeout_ms;
     request->observes = request->kind->observes && !wanted->acts;
-    event_add(request->deadline, &timeout);
+    event_add(&request->deadline, &timeout);
     request->starting = true;
     if (!valid || (!request->kind->start(request, wanted, why, sizeof why) && !request->ended)) {
-        live_request_say(request, WORLD_UNKNOWN, -1, "%s", why);
+        live_request_end_printf(request, WORLD_UNKNOWN, -1, "%s", why);
     }
     request->starting = false;
     return request->id;
@@ -263,7 +259,7 @@ uint64_t request_start(
 
 void request_cancel(struct world *world, uint64_t id)
 {
-    struct live *live = live_of(world);
+    struct live *live = live_from_world(world);
     struct live_request *request = NULL;
 
     HASH_FIND(hh, live->requests, &id, sizeof id, request);
@@ -272,13 +268,13 @@ void request_cancel(struct world *world, uint64_t id)
     }
     assert(!request->starting);
     request->ended = true;
-    request_unlist(request);
+    unregister_request(request);
     request_free(request);
 }
 
 /* ---- Sleep --------------------------------------------------------------------------- */
 
-static bool sleep_start(
+static bool start_sleep_request_noop(
     struct live_request *request, const struct world_request *wanted, char *why, size_t size)
 {
     (void)request;
@@ -288,12 +284,12 @@ static bool sleep_start(
     return true;
 }
 
-static void sleep_stop(struct live_request *request)
+static void stop_sleep_request_noop(struct live_request *request)
 {
     (void)request;
 }
 
-static void sleep_over(struct live_request *request, struct world_result *result)
+static void on_sleep_elapsed(struct live_request *request, struct world_result *result)
 {
     (void)request;
     result->detail = "slept";
@@ -301,8 +297,8 @@ static void sleep_over(struct live_request *request, struct world_result *result
 
 const struct live_kind live_kind_sleep = {
     .size = sizeof(struct live_request),
-    .start = sleep_start,
-    .stop = sleep_stop,
+    .start = start_sleep_request_noop,
+    .stop = stop_sleep_request_noop,
     .on_deadline = WORLD_OK,
-    .at_deadline = sleep_over,
+    .at_deadline = on_sleep_elapsed,
 };

@@ -1,42 +1,79 @@
-/* One running request of the live world, and what each kind of request must bring.
+/* The live world's state, its requests, and the interface that each kind of request implements.
  *
- * live.c owns all requests: it allocates them, numbers them, keeps them in a table,
- * arms one deadline for each and sees to it that `done` is called once, never from
- * within start or cancel. A kind (line_probe.c, http.c, exec.c, address.c, hooks.c) only starts
- * its own work, ends it with live_request_end, and can stop it at any moment.
- */
+ * request.c owns all requests: it allocates and numbers them, keeps them in a table, sets a
+ * deadline timer for each, and calls `done` once, never from within start or cancel. A kind (such
+ * as http.c or exec.c) starts its work, calls live_request_end, and can be stopped at any time. */
 #ifndef BATON_LIVE_REQUEST_H
 #define BATON_LIVE_REQUEST_H
 
-#include "config/config.h"
-#include "engine/world.h"
+#include "live/exec/hooks.h"
 #include "live/live.h"
+#include "live/util.h"
 
-#include <event2/event.h>
+#include <event2/event_struct.h>
 #include <uthash.h>
 
-struct live;
-struct live_request;
+struct resolver_files { /* stat data of /etc/hosts and /etc/resolv.conf, for memcmp */
+    struct {
+        ino_t inode;
+        off_t size;
+        struct timespec changed;
+    } file[2];
+};
+
+struct live {
+    struct world world; /* must be first: struct world * is cast to struct live * */
+    struct event_base *base;
+    struct journal *journal;
+    const struct config *config;
+    bool no_cpu_limit;
+    struct live_request *requests;
+    uint64_t last_id;
+    struct live_curl *curl; /* the shared libcurl multi handles */
+    struct evdns_base *dns;
+    struct resolver_files resolver_files;
+    struct children *children;
+    struct sessions *sessions; /* the open sessions on the nodes */
+    struct lockout *lockout;   /* the limiter of Windows logins */
+    struct announcer *announcer;
+    struct smtp_quits *smtp_quits;
+    struct pinger *pinger; /* ICMP sockets; NULL until first used */
+    struct log *log;
+    struct hooks_user hooks_user;
+    struct runner_link *runner;     /* link to baton-runner; NULL: no runner is used */
+    struct guardian_link *guard;    /* connection to the guardian; NULL until first used */
+    struct peer_listener *listener; /* listener for other peers; NULL until first used */
+    struct store *store;            /* etcd client; NULL until first used */
+    struct live_ack *acks;
+    struct event *ack_timer;
+};
+
+static inline struct live *live_from_world(struct world *world)
+{
+    return (struct live *)world;
+}
 
 struct live_kind {
-    size_t size; /* of the kind's own struct, whose first member is struct live_request */
-    /* Begin. The request is zeroed but for its head. Copies what it keeps of `wanted`.
-     * Returns false with a sentence in `why` where it can't begin: it then ends with
-     * WORLD_UNKNOWN (live.c sees to it, on the next turn of the loop), after `stop`. May
-     * call live_request_end itself: that is deferred to the next turn of the loop too. */
+    size_t size; /* size of the handler's struct, which begins with a struct live_request */
+    /* Starts the request, which is zeroed except for its head. Must copy any data that it keeps
+     * from `wanted`. On failure, returns false with a message in `why`; the request then ends with
+     * WORLD_UNKNOWN in the next event loop iteration. May call live_request_end, whose effect is
+     * deferred in the same way. */
     bool (*start)(
         struct live_request *request, const struct world_request *wanted, char *why,
         size_t why_size);
-    /* Let go of everything: events, sockets, easy handles, children (killed by process
-     * group; reaping goes on in the background). Called exactly once, after the end, the
-     * deadline or a cancel, also after a failed start. Must not call live_request_end. */
+    /* Releases all events, sockets, easy handles and children (killed by process group, and reaped
+     * in the background). Called exactly once, after completion, timeout, cancellation or a failed
+     * start. Must not call live_request_end. */
     void (*stop)(struct live_request *request);
-    enum world_outcome on_deadline; /* silence of a service is FAIL, of a script UNKNOWN */
-    bool observes; /* what it says was so when it was asked, unless the request `acts` */
-    /* May be NULL. At the deadline, before `stop`: what there is so far (text, output). The
-     * outcome is set already; the sentence will be "timed out after …" unless it is replaced. */
+    enum world_outcome on_deadline; /* timeout outcome: FAIL for probes, UNKNOWN for scripts */
+    /* the request only reads state, so a late result is discarded unless it `acts` */
+    bool observes;
+    /* Optional. Called at the deadline, before `stop`, to add partial output to `result`. The
+     * outcome is already set; the detail is "timed out after …" unless the callback replaces it. */
     void (*at_deadline)(struct live_request *request, struct world_result *result);
-    /* May be NULL. Has the other end taken the connection? Then it has `patience_ms`. */
+    /* Optional. Returns true if the server has accepted the connection, which extends the
+     * timeout. */
     bool (*is_connected)(struct live_request *request);
 };
 
@@ -44,68 +81,59 @@ struct live_request {
     struct live *live;
     const struct live_kind *kind;
     uint64_t id;
-    int64_t timeout_ms, patience_ms;
-    int64_t began_us; /* CLOCK_BOOTTIME */
+    int64_t timeout_ms, response_timeout_ms;
+    int64_t began_us; /* start time on CLOCK_BOOTTIME */
     world_done_fn *done;
     void *arg;
-    struct event *deadline;
-    struct live_answer *answer; /* of a request that ended within its start; else NULL */
+    struct event deadline;
+    struct live_answer *answer; /* deferred result if the request ended in `start`, or NULL */
     bool starting, ended, observes;
     UT_hash_handle hh;
 };
 
-/* The work is over. Copies nothing: `done` is called from here (or deferred with a copy,
- * if called within start). latency_us is filled in where it is 0; NULL strings become "".
- * The request is gone when this returns (but for within start): touch it no more. */
+/* Ends the request and calls `done` with `result`. Sets latency_us if it is 0, and replaces NULL
+ * strings with "". The request is freed before this function returns, except within `start`, where
+ * the result is copied and the callback is deferred. */
 void live_request_end(struct live_request *request, const struct world_result *result);
 
-/* Short form: outcome and sentence only. */
-void live_request_say(
+/* Calls live_request_end with an outcome, a code and a printf-style message. */
+void live_request_end_printf(
     struct live_request *request, enum world_outcome outcome, int code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-struct event_base *live_base(struct live *live);
-const struct config *live_config(struct live *live);
-/* The node of that name in that group, NULL if there is none. Another group may have another login
- * for it. */
-const struct config_node *live_node(struct live *live, const char *group, const char *name);
-struct live_curl *live_curl(struct live *live);    /* the shared multi handle (curl.c) */
-struct evdns_base *live_dns(struct live *live);    /* for names in resolve.c */
-struct children *live_children(struct live *live); /* child.c */
-struct sessions *live_sessions(struct live *live); /* session.c */
-struct smtp_quits *live_smtp_quits(struct live *live);
-struct lockout *live_lockout(struct live *live);
-struct announcer *live_announcer(struct live *live);
-const struct hooks_user *live_hooks_user(struct live *live); /* hooks.c */
-struct runner_link *live_runner(
-    struct live *live);                      /* NULL: what we start is ours, or we are root */
-struct world *live_world(struct live *live); /* to log */
-int64_t live_wall_ms(struct live *live);
-int64_t live_now_us(void); /* CLOCK_BOOTTIME */
+/* Implementations of world_ops.start and world_ops.cancel, in request.c. */
+uint64_t request_start(
+    struct world *world, const struct world_request *wanted, world_done_fn *done, void *arg);
+void request_cancel(struct world *world, uint64_t id);
 
-extern const struct live_kind live_kind_sleep; /* live.c */
-extern const struct live_kind
-    live_kind_probe; /* line_probe.c: TCP and mail, on tcp_client.c and curl.c */
+/* Returns the node `name` of `group`, or NULL. Each group may have its own login for a node. */
+const struct config_node *live_find_node_config(
+    struct live *live, const char *group, const char *name);
+struct evdns_base *live_dns_resolver(struct live *live);
+void live_log(struct live *live, enum world_level level, const char *event, const char *text);
+int64_t live_wall_ms(void);
+int64_t live_now_us(void); /* current time on CLOCK_BOOTTIME */
+
+extern const struct live_kind live_kind_sleep;            /* request.c */
+extern const struct live_kind live_kind_probe;            /* line_probe.c: TCP and mail probes */
 extern const struct live_kind live_kind_ping;             /* ping.c */
 extern const struct live_kind live_kind_ssh;              /* ssh_probe.c */
-extern const struct live_kind live_kind_http;             /* http.c, on curl.c */
-extern const struct live_kind live_kind_exec;             /* exec.c, on child.c */
-extern const struct live_kind live_kind_address;          /* address.c, with announce.c */
+extern const struct live_kind live_kind_http;             /* http.c */
+extern const struct live_kind live_kind_exec;             /* exec.c */
+extern const struct live_kind live_kind_address;          /* address.c */
 extern const struct live_kind live_kind_address_conflict; /* address_conflict.c */
-extern const struct live_kind live_kind_hook;             /* hooks.c, on child.c */
-extern const struct live_kind
-    live_kind_store; /* store_request.c, on core/live/etcd/gateway and curl.c */
-extern const struct live_kind live_kind_peer; /* peer.c, on curl.c and a listener */
-extern const struct live_kind
-    live_kind_guard; /* guardian_client.c, on core/programs/guardian's socket */
-extern const struct live_kind live_kind_node;    /* node_call.c, on session.c */
-extern const struct live_kind live_kind_process; /* process_watch.c */
+extern const struct live_kind live_kind_hook;             /* hooks.c */
+extern const struct live_kind live_kind_store;            /* store_request.c */
+extern const struct live_kind live_kind_peer;             /* peer.c */
+extern const struct live_kind live_kind_guard;            /* guardian_client.c */
+extern const struct live_kind live_kind_node;             /* node_call.c */
+extern const struct live_kind live_kind_process;          /* process_watch.c */
 
-/* curl.c: libcurl's multi interface on the loop. */
+/* Creates the libcurl multi handle and attaches it to the event loop; see curl.c. */
 enum baton_err live_curl_new(
     struct event_base *base, struct live_curl **out, struct baton_error *error);
 void live_curl_free(struct live_curl *curl);
-/* With no loop to run on, for the end: what is under way goes on for up to `timeout_ms`. */
-void live_curl_turn(struct live_curl *curl, int timeout_ms);
+/* Advances running transfers for up to `timeout_ms` without the event loop. Used at shutdown. */
+void live_curl_poll(struct live_curl *curl, int timeout_ms);
 
 #endif

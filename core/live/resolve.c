@@ -12,15 +12,14 @@
 
 struct resolve {
     struct evdns_getaddrinfo_request *query;
-    resolve_done_fn *done; /* NULL: cancelled; evdns still answers once, then this is freed */
+    resolve_done_fn *done; /* NULL: cancelled; the evdns callback still runs and frees this */
     void *arg;
     bool starting, answered;
     char host[];
 };
 
-/* An address with a scope has no form that inet_pton knows; with AI_NUMERICHOST this asks
- * nobody. */
-static bool literal_scoped(const char *host, struct sockaddr_storage *out, socklen_t *len)
+/* Parses a scoped IPv6 address, which inet_pton rejects. AI_NUMERICHOST prevents a DNS query. */
+static bool parse_scoped_ipv6(const char *host, struct sockaddr_storage *out, socklen_t *len)
 {
     struct addrinfo hints = {.ai_family = AF_INET6, .ai_flags = AI_NUMERICHOST};
     struct addrinfo *found = NULL;
@@ -34,7 +33,8 @@ static bool literal_scoped(const char *host, struct sockaddr_storage *out, sockl
     return true;
 }
 
-bool resolve_literal(const char *host, int port, struct sockaddr_storage *out, socklen_t *len)
+bool resolve_parse_ip_literal(
+    const char *host, int port, struct sockaddr_storage *out, socklen_t *len)
 {
     struct sockaddr_in *in = (struct sockaddr_in *)out;
     struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)out;
@@ -49,7 +49,7 @@ bool resolve_literal(const char *host, int port, struct sockaddr_storage *out, s
     if (inet_pton(AF_INET6, host, &in6->sin6_addr) == 1) {
         in6->sin6_family = AF_INET6;
         *len = sizeof *in6;
-    } else if (!literal_scoped(host, out, len)) {
+    } else if (!parse_scoped_ipv6(host, out, len)) {
         return false;
     }
     in6->sin6_port = htons((uint16_t)port);
@@ -84,13 +84,13 @@ struct resolve *resolve_start(
 {
     struct evutil_addrinfo hints = {
         .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_protocol = IPPROTO_TCP};
-    struct evdns_base *dns = live_dns(live);
+    struct evdns_base *dns = live_dns_resolver(live);
     struct evdns_getaddrinfo_request *query;
     struct resolve *resolve;
     char service[16];
 
     if (dns == NULL) {
-        done(arg, NULL, "no resolver on this host");
+        done(arg, NULL, "can't resolve host names: the DNS resolver could not be initialised");
         return NULL;
     }
     resolve = calloc(1, sizeof *resolve + strlen(host) + 1);
@@ -98,7 +98,7 @@ struct resolve *resolve_start(
     resolve->arg = arg;
     memcpy(resolve->host, host, strlen(host) + 1);
     snprintf(service, sizeof service, "%d", port);
-    /* Not AI_ADDRCONFIG: libevent looks once in a process's life for a default route. */
+    /* Avoid AI_ADDRCONFIG: libevent checks for a default route only once per process. */
     hints.ai_flags = EVUTIL_AI_NUMERICSERV;
     resolve->starting = true;
     query = evdns_getaddrinfo(dns, host, service, &hints, on_resolve_answer, resolve);

@@ -1,8 +1,6 @@
-/* Host names to addresses, on the loop.
+/* Resolves host names asynchronously with evdns, without blocking and without threads.
  *
- * evdns asks; nothing here blocks or makes a thread. Literal addresses need none of it:
- * they are answered by resolve_literal, at once.
- */
+ * Literal IP addresses need no lookup: resolve_parse_ip_literal parses them. */
 #ifndef BATON_LIVE_RESOLVE_H
 #define BATON_LIVE_RESOLVE_H
 
@@ -13,20 +11,21 @@
 struct live;
 struct resolve;
 
-/* `found` is the callee's to free with evutil_freeaddrinfo; NULL: there is none, `why` is
- * the sentence. The query itself is gone when this is called. */
+/* Receives the addresses, which the callee frees with evutil_freeaddrinfo, or NULL and an error
+ * message in `why`. The struct resolve is no longer valid when this callback runs. */
 typedef void resolve_done_fn(void *arg, struct evutil_addrinfo *found, const char *why);
 
-/* An IPv4 or IPv6 address, IPv6 also with %interface. False: it is a name. */
-bool resolve_literal(const char *host, int port, struct sockaddr_storage *out, socklen_t *len);
+/* Parses an IPv4 or IPv6 address (optionally with %interface). Returns false for a host name. */
+bool resolve_parse_ip_literal(
+    const char *host, int port, struct sockaddr_storage *out, socklen_t *len);
 
-/* Ask for a name. `done` may be called before this returns; then, and where there is no
- * resolver (`done` is called with the sentence), NULL is returned. There is no
- * deadline here: the caller has one and calls resolve_cancel. */
+/* Starts resolving `host`. Returns NULL if `done` has already been called, which happens if the
+ * result is known at once or there is no resolver. There is no timeout: the caller must enforce its
+ * own with resolve_cancel. */
 struct resolve *resolve_start(
     struct live *live, const char *host, int port, resolve_done_fn *done, void *arg);
 
-/* `done` will not be called. NULL is fine. */
+/* Cancels a lookup; its `done` callback will not be called. Accepts NULL. */
 void resolve_cancel(struct resolve *resolve);
 
 #endif

@@ -12,9 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define BLOT_LEAST 6 /* bytes of the beginning of a secret, at the end of a text */
+#define REDACT_MIN 6 /* shortest partial secret that is redacted, in bytes */
 
-static const char *file_of(const struct config *config, const char *name)
+static const char *find_secret_file(const struct config *config, const char *name)
 {
     for (int i = 0; config != NULL && i < config->n_secrets; i++) {
         if (strcmp(config->secret[i].name, name) == 0) {
@@ -24,7 +24,8 @@ static const char *file_of(const struct config *config, const char *name)
     return NULL;
 }
 
-static bool is_safe(int fd, const char *name, const char *file, char *why, size_t why_size)
+static bool is_secret_file_safe(
+    int fd, const char *name, const char *file, char *why, size_t why_size)
 {
     struct stat info;
 
@@ -32,23 +33,24 @@ static bool is_safe(int fd, const char *name, const char *file, char *why, size_
         snprintf(why, why_size, "secret %.64s: %.200s is not a regular file", name, file);
         return false;
     }
-    if (!trust_owner(info.st_uid)) {
+    if (!trust_is_trusted_uid(info.st_uid)) {
         snprintf(
             why, why_size, "secret %.64s: %.200s belongs to user %u; chown it to root", name, file,
             (unsigned)info.st_uid);
         return false;
     }
-    if ((info.st_mode & (trust_is_credential(file) ? 037 : 077)) != 0) {
+    if ((info.st_mode & (trust_is_systemd_credential_path(file) ? 037 : 077)) != 0) {
         snprintf(
-            why, why_size, "secret %.64s: %.200s is open to others (mode %04o); chmod 600", name,
-            file, (unsigned)info.st_mode & 07777);
+            why, why_size,
+            "secret %.64s: %.200s is accessible to other users (mode %04o); chmod 600", name, file,
+            (unsigned)info.st_mode & 07777);
         return false;
     }
     return true;
 }
 
-/* `bytes` follow the byte order mark. */
-static void copy_utf16(unsigned char *bytes, size_t len, bool little_endian, char *out)
+/* Converts UTF-16 `bytes` (without the byte order mark) to UTF-8 in `out`. */
+static void convert_utf16_to_utf8(unsigned char *bytes, size_t len, bool little_endian, char *out)
 {
     char *text;
 
@@ -70,7 +72,7 @@ bool secret_read_line(int fd, char out[SECRET_MAX + 1])
     ssize_t len = read(fd, bytes, SECRET_MAX);
 
     if (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0) {
-        copy_utf16(bytes + 2, (size_t)len - 2, bytes[0] == 0xff, out);
+        convert_utf16_to_utf8(bytes + 2, (size_t)len - 2, bytes[0] == 0xff, out);
     } else {
         snprintf(out, SECRET_MAX + 1, "%s", bytes + (memcmp(bytes, "\xef\xbb\xbf", 3) ? 0 : 3));
     }
@@ -83,8 +85,8 @@ bool secret_read(
     const struct config *config, const char *name, char out[SECRET_MAX + 1], char *why,
     size_t why_size)
 {
-    const char *file = file_of(config, name);
-    int fd = file != NULL ? owner_open(file) : -1;
+    const char *file = find_secret_file(config, name);
+    int fd = file != NULL ? owner_open_as_file_owner(file) : -1;
     bool good = false;
 
     if (file == NULL) {
@@ -95,7 +97,7 @@ bool secret_read(
         snprintf(why, why_size, "secret %.64s: %.200s: %s", name, file, strerror(errno));
         return false;
     }
-    if (!is_safe(fd, name, file, why, why_size)) {
+    if (!is_secret_file_safe(fd, name, file, why, why_size)) {
         goto out;
     }
     good = secret_read_line(fd, out);
@@ -107,7 +109,7 @@ out:
     return good;
 }
 
-void secret_blot(char *text, size_t len, const char *secret)
+void secret_redact(char *text, size_t len, const char *secret)
 {
     size_t size = strlen(secret);
     char *at = text;
@@ -117,8 +119,8 @@ void secret_blot(char *text, size_t len, const char *secret)
         memset(at, '*', size);
         at += size;
     }
-    /* A text that was cut off may begin or end within it. */
-    for (size = size < len ? size : len; text != NULL && size >= BLOT_LEAST; size--) {
+    /* A truncated text may begin or end in the middle of the secret. */
+    for (size = size < len ? size : len; text != NULL && size >= REDACT_MIN; size--) {
         if (memcmp(text, secret + strlen(secret) - size, size) == 0) {
             memset(text, '*', size);
         }
@@ -143,10 +145,10 @@ char **secrets_read(
     return secrets;
 }
 
-void secrets_blot(char *const *secrets, char *text, size_t len)
+void secrets_redact(char *const *secrets, char *text, size_t len)
 {
     for (int i = 0; secrets != NULL && secrets[i] != NULL; i++) {
-        secret_blot(text, len, secrets[i]);
+        secret_redact(text, len, secrets[i]);
     }
 }
 

@@ -1,9 +1,7 @@
-/* A configured secret, read when it is needed and forgotten after.
+/* Reads configured secrets on demand, and redacts them from output. Secrets are not cached.
  *
- * Its file must be a regular one, belong to root or to the daemon's own user, and be closed
- * to everyone else. The sentence of a refusal names the secret and its file, never its
- * content.
- */
+ * A secret's file must be a regular file, belong to root or the daemon's user, and be inaccessible
+ * to all other users. Error messages name the secret and its file, never the content. */
 #ifndef BATON_LIVE_SECRET_H
 #define BATON_LIVE_SECRET_H
 
@@ -15,25 +13,25 @@
 
 #define SECRET_MAX 4096
 
-/* The first line of the file, terminated. The caller wipes `out` with explicit_bzero. */
+/* Reads the first line of the secret's file. The caller must wipe `out` with explicit_bzero. */
 bool secret_read(
     const struct config *config, const char *name, char out[SECRET_MAX + 1], char *why,
     size_t why_size);
 
-/* Read the first line of an open file, as UTF-8. Editors of Windows begin a file with a byte order
- * mark, and PowerShell writes UTF-16. False if the line is empty. */
+/* Reads the first line of an open file as UTF-8, and returns false if the line is empty. Accepts a
+ * byte order mark, which Windows editors add, and UTF-16, which PowerShell writes. */
 bool secret_read_line(int fd, char out[SECRET_MAX + 1]);
 
-/* Who was told a secret may repeat it, in an error or on a page for developers, and what he says
- * goes to logs and the history: put stars in its place. */
-void secret_blot(char *text, size_t len, const char *secret);
+/* Overwrites each occurrence of `secret` in `text` with asterisks. A server or program may echo a
+ * secret in an error or a debug page, which would then reach the log and the history. */
+void secret_redact(char *text, size_t len, const char *secret);
 
-/* The values of the secrets of a request WORLD_EXEC, up to a NULL. NULL: `why` has the error. */
+/* Returns the secrets of a WORLD_EXEC request, NULL-terminated; or NULL with an error in `why`. */
 char **secrets_read(
     const struct config *config, const struct world_request *request, char *why, size_t why_size);
-/* secret_blot for each of them. NULL is fine. */
-void secrets_blot(char *const *secrets, char *text, size_t len);
-/* Overwrites and frees them. NULL is fine. */
+/* Calls secret_redact for each of `secrets`, which may be NULL. */
+void secrets_redact(char *const *secrets, char *text, size_t len);
+/* Wipes and frees a NULL-terminated array of strings. Accepts NULL. */
 void secrets_free(char **secrets);
 
 #endif

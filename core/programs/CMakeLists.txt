@@ -10,7 +10,7 @@ endfunction()
 program(batond batond ${CMAKE_INSTALL_SBINDIR} baton_check)
 program(baton-runner runner ${CMAKE_INSTALL_LIBEXECDIR}/baton baton_system)
 
-# The guardian links no layer: nothing but libc, and libseccomp for its start.
+# The guardian links none of the project's libraries: only libc, and libseccomp for its startup.
 program(baton-guardian guardian ${CMAKE_INSTALL_SBINDIR} PkgConfig::SECCOMP)
 foreach(name base/date base/stop_list system/guardian/address system/guardian/kernel system/guardian/protocol
         system/journald system/socket_activation system/syscall_filter)

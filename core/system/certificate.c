@@ -16,14 +16,14 @@
 #include <time.h>
 #include <unistd.h>
 
-/* A file with more is a bundle of public CAs: one of those always ends soon, and is not ours. */
+/* A file with more certificates is taken for a bundle of public CAs, whose expiry is ignored. */
 #define CHAIN_MAX       8
 
-#define SSH_LAST_SECOND UINT64_C(253402300799) /* of the year 9999 */
+#define SSH_LAST_SECOND UINT64_C(253402300799) /* end of the year 9999 */
 
-/* ---- When they end ---------------------------------------------------------------------- */
+/* ---- Expiry dates ----------------------------------------------------------------------- */
 
-int64_t certificate_ends_ms(const X509 *certificate)
+int64_t certificate_expiry_ms(const X509 *certificate)
 {
     struct tm end;
 
@@ -32,10 +32,10 @@ int64_t certificate_ends_ms(const X509 *certificate)
                : 0;
 }
 
-/* NULL unless it is a regular file. */
-static FILE *open_regular(const char *file)
+/* Opens `file` for reading. Returns NULL on failure, or if it is not a regular file. */
+static FILE *open_regular_file(const char *file)
 {
-    int fd = owner_open(file);
+    int fd = owner_open_as_file_owner(file);
     struct stat st;
     FILE *from = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) ? fdopen(fd, "r") : NULL;
 
@@ -45,9 +45,9 @@ static FILE *open_regular(const char *file)
     return from;
 }
 
-int64_t certificate_file_ends_ms(const char *file)
+int64_t certificate_read_pem_expiry(const char *file)
 {
-    FILE *stream = open_regular(file);
+    FILE *stream = open_regular_file(file);
     BIO *from = stream != NULL ? BIO_new_fp(stream, BIO_CLOSE) : NULL;
     int64_t first_ms = 0;
     int count = 0;
@@ -55,23 +55,23 @@ int64_t certificate_file_ends_ms(const char *file)
 
     while (from != NULL && count <= CHAIN_MAX &&
            (one = PEM_read_bio_X509_AUX(from, NULL, NULL, NULL)) != NULL) {
-        int64_t ends_ms = certificate_ends_ms(one);
+        int64_t ends_ms = certificate_expiry_ms(one);
 
         first_ms = count++ == 0 || ends_ms < first_ms ? ends_ms : first_ms;
         X509_free(one);
     }
     BIO_free(from);
-    ERR_clear_error(); /* The end of the file is an error, which the next TLS call would find. */
+    ERR_clear_error(); /* OpenSSL queues EOF as an error, which the next TLS call would report. */
     return count <= CHAIN_MAX ? first_ms : 0;
 }
 
-/* The format is in PROTOCOL.certkeys of OpenSSH. Reading past the end gives zeros. */
+/* Reader for an OpenSSH certificate (see PROTOCOL.certkeys). Reading past the end gives zeros. */
 struct ssh_blob {
     const unsigned char *data;
     size_t len, at;
 };
 
-static uint64_t ssh_number(struct ssh_blob *blob, int bytes)
+static uint64_t ssh_read_number(struct ssh_blob *blob, int bytes)
 {
     uint64_t number = 0;
 
@@ -84,14 +84,14 @@ static uint64_t ssh_number(struct ssh_blob *blob, int bytes)
 static void ssh_skip_strings(struct ssh_blob *blob, int count)
 {
     while (count-- > 0) {
-        uint64_t len = ssh_number(blob, 4);
+        uint64_t len = ssh_read_number(blob, 4);
 
         blob->at = len < blob->len - blob->at ? blob->at + (size_t)len : blob->len;
     }
 }
 
-/* How many strings its public key has. 0: an unknown type. */
-static int ssh_key_strings(const char *type)
+/* Returns the number of string fields in an ssh public key of `type`; 0 for an unknown type. */
+static int ssh_count_key_fields(const char *type)
 {
     static const struct {
         const char *prefix;
@@ -109,9 +109,9 @@ static int ssh_key_strings(const char *type)
     return 0;
 }
 
-int64_t certificate_ssh_ends_ms(const char *file)
+int64_t certificate_read_ssh_expiry(const char *file)
 {
-    FILE *from = open_regular(file);
+    FILE *from = open_regular_file(file);
     char type[64], text[16384], *data = NULL;
     struct ssh_blob blob = {0};
     uint64_t before;
@@ -119,7 +119,7 @@ int64_t certificate_ssh_ends_ms(const char *file)
     if (from == NULL) {
         return 0;
     }
-    if (fscanf(from, "%63s %16383s", type, text) == 2 && ssh_key_strings(type) > 0) {
+    if (fscanf(from, "%63s %16383s", type, text) == 2 && ssh_count_key_fields(type) > 0) {
         data = base64_decode(text, &blob.len);
     }
     fclose(from);
@@ -127,19 +127,19 @@ int64_t certificate_ssh_ends_ms(const char *file)
         return 0;
     }
     blob.data = (const unsigned char *)data;
-    ssh_skip_strings(&blob, 2 + ssh_key_strings(type)); /* type, nonce, key */
-    ssh_number(&blob, 8);                               /* serial number */
-    ssh_number(&blob, 4);                               /* user or host */
-    ssh_skip_strings(&blob, 2);                         /* identifier, principals */
-    ssh_number(&blob, 8);                               /* valid after */
-    before = ssh_number(&blob, 8);
+    ssh_skip_strings(&blob, 2 + ssh_count_key_fields(type)); /* type, nonce, key */
+    ssh_read_number(&blob, 8);                               /* serial number */
+    ssh_read_number(&blob, 4);                               /* certificate type: user or host */
+    ssh_skip_strings(&blob, 2);                              /* identifier, principals */
+    ssh_read_number(&blob, 8);                               /* start of validity */
+    before = ssh_read_number(&blob, 8);
     free(data);
     return before <= SSH_LAST_SECOND ? (int64_t)before * 1000 : 0;
 }
 
-/* ---- Making one ------------------------------------------------------------------------- */
+/* ---- Creating certificates -------------------------------------------------------------- */
 
-bool certificate_set_term(X509 *certificate, int days)
+bool certificate_set_serial_and_dates(X509 *certificate, int days)
 {
     uint64_t number;
 
@@ -149,7 +149,7 @@ bool certificate_set_term(X509 *certificate, int days)
            X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, NULL) != NULL;
 }
 
-bool certificate_extend(X509 *certificate, X509 *issuer, int nid, const char *value)
+bool certificate_add_extension(X509 *certificate, X509 *issuer, int nid, const char *value)
 {
     X509V3_CTX context;
     X509_EXTENSION *extension;
@@ -163,8 +163,9 @@ bool certificate_extend(X509 *certificate, X509 *issuer, int nid, const char *va
     return good;
 }
 
-/* Root renews what a service's user must still be able to read. */
-static bool keep_rights(int fd, const char *file)
+/* Copies owner and mode of `file` to `fd`, so that a service user can still read a certificate that
+ * root has renewed. */
+static bool copy_owner_and_mode(int fd, const char *file)
 {
     struct stat old;
 
@@ -174,14 +175,14 @@ static bool keep_rights(int fd, const char *file)
 
 static bool save_pem(const char *file, const EVP_PKEY *key, const X509 *certificate)
 {
-    char beside[PATH_MAX];
-    int fd, why;
+    char temp_path[PATH_MAX];
+    int fd, saved_errno;
     FILE *to;
     bool good;
 
-    snprintf(beside, sizeof beside, "%s.new", file);
-    unlink(beside);
-    fd = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, key != NULL ? 0600 : 0644);
+    snprintf(temp_path, sizeof temp_path, "%s.new", file);
+    unlink(temp_path);
+    fd = open(temp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, key != NULL ? 0600 : 0644);
     to = fd >= 0 ? fdopen(fd, "w") : NULL;
     if (to == NULL) {
         if (fd >= 0) {
@@ -190,13 +191,13 @@ static bool save_pem(const char *file, const EVP_PKEY *key, const X509 *certific
         return false;
     }
     good = key != NULL ? PEM_write_PrivateKey(to, key, NULL, NULL, 0, NULL, NULL) == 1
-                       : keep_rights(fd, file) && PEM_write_X509(to, certificate) == 1;
+                       : copy_owner_and_mode(fd, file) && PEM_write_X509(to, certificate) == 1;
     good = fflush(to) == 0 && fsync(fd) == 0 && good;
-    good = fclose(to) == 0 && good && rename(beside, file) == 0;
+    good = fclose(to) == 0 && good && rename(temp_path, file) == 0;
     if (!good) {
-        why = errno;
-        unlink(beside);
-        errno = why;
+        saved_errno = errno;
+        unlink(temp_path);
+        errno = saved_errno;
     }
     return good;
 }

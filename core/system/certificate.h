@@ -1,5 +1,5 @@
-/* Certificates in files: when they end, and what is needed to make one. All of it blocks, but on
- * small files only. Times are wall time, in milliseconds since 1970. */
+/* Reads the expiry dates of certificates, and helps to create and save certificates. The functions
+ * block, but only on small files. Times are milliseconds since 1970. */
 #ifndef BATON_SYSTEM_CERTIFICATE_H
 #define BATON_SYSTEM_CERTIFICATE_H
 
@@ -7,24 +7,25 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* 0: its date can't be read. */
-int64_t certificate_ends_ms(const X509 *certificate);
+/* Returns the expiry time of `certificate`, or 0 if the date can't be parsed. */
+int64_t certificate_expiry_ms(const X509 *certificate);
 
-/* The first end of all certificates in a PEM file. 0: it has none, or is a bundle of public CAs. */
-int64_t certificate_file_ends_ms(const char *file);
+/* Returns the earliest expiry time in a PEM file; 0 if the file has no certificate or is a bundle
+ * of public CAs. */
+int64_t certificate_read_pem_expiry(const char *file);
 
-/* The end of a certificate of OpenSSH, such as id_ed25519-cert.pub. 0: the file has none, or the
- * certificate is valid for ever. */
-int64_t certificate_ssh_ends_ms(const char *file);
+/* Returns the expiry time of an OpenSSH certificate such as id_ed25519-cert.pub; 0 if the file has
+ * no certificate or the certificate never expires. */
+int64_t certificate_read_ssh_expiry(const char *file);
 
-/* A new serial number, and valid from yesterday (clocks differ) until `days` from now. */
-bool certificate_set_term(X509 *certificate, int days);
+/* Sets a random serial number, and validity from yesterday (for clock skew) to `days` from now. */
+bool certificate_set_serial_and_dates(X509 *certificate, int days);
 
-/* Add an extension, written as in x509v3_config(5). */
-bool certificate_extend(X509 *certificate, X509 *issuer, int nid, const char *value);
+/* Adds an X.509 extension; `value` has the syntax of x509v3_config(5). */
+bool certificate_add_extension(X509 *certificate, X509 *issuer, int nid, const char *value);
 
-/* Both write the file completely or not at all. A certificate keeps owner and mode of the file that
- * it replaces; a key is for its owner only. False: errno says why. */
+/* Write a certificate or a key atomically. A certificate keeps the owner and mode of the file that
+ * it replaces; a key gets mode 0600. Both return false and set errno on failure. */
 bool certificate_save(const char *file, const X509 *certificate);
 bool certificate_save_key(const char *file, const EVP_PKEY *key);
 

@@ -12,7 +12,7 @@
 
 #define JOURNALD_FIELDS 7
 
-bool journald_is_behind(int fd)
+bool journald_is_connected_to_fd(int fd)
 {
     const char *stream = getenv("JOURNAL_STREAM");
     struct stat status;
@@ -25,18 +25,18 @@ bool journald_is_behind(int fd)
     return strcmp(stream, own) == 0;
 }
 
-static void add_piece(struct msghdr *datagram, const char *text, size_t len)
+static void append_iovec(struct msghdr *datagram, const char *text, size_t len)
 {
     datagram->msg_iov[datagram->msg_iovlen++] = (struct iovec){(void *)(uintptr_t)text, len};
 }
 
-/* A newline in a value would begin a forged field. */
+/* Appends a field unless `value` is empty. Cuts it at a newline, which could forge a field. */
 static void add_journald_field(struct msghdr *datagram, const char *name, const char *value)
 {
     if (value != NULL && value[0] != '\0') {
-        add_piece(datagram, name, strlen(name));
-        add_piece(datagram, value, strcspn(value, "\n"));
-        add_piece(datagram, "\n", 1);
+        append_iovec(datagram, name, strlen(name));
+        append_iovec(datagram, value, strcspn(value, "\n"));
+        append_iovec(datagram, "\n", 1);
     }
 }
 
@@ -54,7 +54,7 @@ bool journald_send(const struct journald_line *line)
     }
     add_journald_field(&datagram, "MESSAGE=", line->message);
     add_journald_field(&datagram, "PRIORITY=", priority);
-    add_journald_field(&datagram, "SYSLOG_FACILITY=", "3"); /* daemon */
+    add_journald_field(&datagram, "SYSLOG_FACILITY=", "3"); /* the syslog facility "daemon" */
     add_journald_field(&datagram, "SYSLOG_IDENTIFIER=", program_invocation_short_name);
     add_journald_field(&datagram, "BATON_GROUP=", line->group);
     add_journald_field(&datagram, "BATON_NODE=", line->node);

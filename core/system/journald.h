@@ -1,24 +1,23 @@
-/* Log lines with fields, so that `journalctl BATON_GROUP=mail` finds them.
+/* Sends structured log entries to journald, so that `journalctl BATON_GROUP=mail` finds them.
  *
- * This is systemd's "Native Journal Protocol": one datagram a line. It uses libc alone and
- * allocates nothing, because the guardian may do no more.
- */
+ * Implements systemd's "Native Journal Protocol", with one datagram per entry. Uses only libc and
+ * allocates no memory, as the guardian requires. */
 #ifndef BATON_SYSTEM_JOURNALD_H
 #define BATON_SYSTEM_JOURNALD_H
 
 #include <stdbool.h>
 
 struct journald_line {
-    int priority; /* as syslog's */
+    int priority; /* syslog priority, such as LOG_INFO */
     const char *message;
     const char *group, *node, *event; /* NULL or "": the field is left out */
 };
 
-/* Did systemd connect this file descriptor to the journal? See JOURNAL_STREAM in systemd.exec(5).
- */
-bool journald_is_behind(int fd);
+/* Returns true if systemd connected `fd` to the journal; see JOURNAL_STREAM in systemd.exec(5). */
+bool journald_is_connected_to_fd(int fd);
 
-/* Each text ends at its first newline. Blocks while journald does; false if it can't be reached. */
+/* Sends one log entry, with each field cut at its first newline. May block. Returns false if
+ * journald is unreachable. */
 bool journald_send(const struct journald_line *line);
 
 #endif

@@ -1,12 +1,12 @@
-/* Files of JSON that somebody else may have written. */
+/* Reads JSON files that may be untrusted. */
 #ifndef BATON_SYSTEM_JSON_FILE_H
 #define BATON_SYSTEM_JSON_FILE_H
 
 #include <jansson.h>
 #include <stddef.h>
 
-/* What is in an open file. NULL with the reason in `why`, also where the file has more than `max`
- * bytes: then it is not read. */
+/* Parses the open file `fd` as JSON. Returns NULL and fills `why` on failure. A file that is not
+ * regular or has more than `max` bytes is refused without being read. */
 json_t *json_file_read(int fd, size_t max, json_error_t *why);
 
 #endif

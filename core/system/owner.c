@@ -10,10 +10,11 @@
 #include <unistd.h>
 
 #define GROUPS_MAX 256
-#define NO_GROUP   65534 /* of a user who has no entry in passwd(5) */
+#define NO_GROUP   65534 /* gid for a user without an entry in passwd(5) */
 
-/* The bare system calls change only the calling thread. Those of libc would change the journal's
- * thread, too. The real and the saved user stay root, so the owner can't signal or trace us. */
+/* Raw system calls change only the calling thread; libc's wrappers would also change the
+ * journal's thread. The real and saved IDs stay root, so the file's owner can't signal or trace
+ * the process. */
 static bool set_groups(gid_t gid, int n_groups, const gid_t *group)
 {
     return syscall(SYS_setgroups, n_groups, group) == 0 && syscall(SYS_setresgid, -1, gid, -1) == 0;
@@ -24,9 +25,10 @@ static bool set_user(uid_t uid)
     return syscall(SYS_setresuid, -1, uid, -1) == 0;
 }
 
-bool owner_enter(const char *path, enum trust_whom whom, struct owner_saved *saved)
+bool owner_impersonate_path_owner(
+    const char *path, enum trust_scope scope, struct owner_saved *saved)
 {
-    uid_t uid = trust_path_owner(path, whom);
+    uid_t uid = trust_find_untrusted_path_owner(path, scope);
     gid_t gid = NO_GROUP, group[GROUPS_MAX];
     struct passwd entry, *found = NULL;
     char buffer[4096];
@@ -49,9 +51,9 @@ bool owner_enter(const char *path, enum trust_whom whom, struct owner_saved *sav
     return saved->entered && set_user(uid);
 }
 
-void owner_leave(struct owner_saved *saved)
+void owner_end_impersonation(struct owner_saved *saved)
 {
-    int why = errno;
+    int saved_errno = errno;
 
     if (saved->entered) {
         bool restored = set_user(0) && set_groups(saved->gid, saved->n_groups, saved->group);
@@ -60,16 +62,16 @@ void owner_leave(struct owner_saved *saved)
     }
     free(saved->group);
     *saved = (struct owner_saved){0};
-    errno = why;
+    errno = saved_errno;
 }
 
-int owner_open(const char *path)
+int owner_open_as_file_owner(const char *path)
 {
     struct owner_saved saved;
-    int fd = owner_enter(path, TRUST_NO_USER, &saved)
+    int fd = owner_impersonate_path_owner(path, TRUST_NO_USER, &saved)
                  ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
                  : -1;
 
-    owner_leave(&saved);
+    owner_end_impersonation(&saved);
     return fd;
 }

@@ -1,18 +1,19 @@
-/* Root opens a path that another user controls only with that user's rights.
+/* Lets root access a path that another user controls with only that user's permissions.
  *
- * Whoever owns a folder can replace anything in it by a link, at any moment. No check of a name
- * helps against that, and libraries such as SQLite open files of their own. So root takes the
- * owner's identity for the access, and the kernel refuses all that the owner could not do.
+ * The owner of a directory can replace any entry with a symlink at any time. Checking the path
+ * first does not prevent that, and libraries such as SQLite open further files. So root assumes the
+ * owner's identity for the access, and the kernel refuses whatever the owner could not do.
  *
- * Every access of root to the state directory, and every file that a command writes, is between
- * owner_enter and owner_leave. For other users than root both do nothing.
- */
+ * Wrap every access to the state directory, and every file write of a command, in
+ * owner_impersonate_path_owner and owner_end_impersonation. Both do nothing unless the process is
+ * root. */
 #ifndef BATON_SYSTEM_OWNER_H
 #define BATON_SYSTEM_OWNER_H
 
 #include "system/trust.h"
 
-/* What owner_leave restores. All zero: there is nothing to restore. */
+/* The saved user identity that owner_end_impersonation switches back to. All zero: nothing to
+ * restore. */
 struct owner_saved {
     bool entered;
     gid_t gid;
@@ -20,14 +21,17 @@ struct owner_saved {
     gid_t *group;
 };
 
-/* Give the calling thread the effective user and groups of trust_path_owner(path, whom), if there
- * is such a user. Start no program until owner_leave. False with errno: don't use the path. */
-bool owner_enter(const char *path, enum trust_whom whom, struct owner_saved *saved);
+/* Gives the calling thread the effective user and groups of trust_find_untrusted_path_owner(path,
+ * scope), if there is such a user. Start no program until owner_end_impersonation. Returns false
+ * and sets errno on failure; the path must not be used then. */
+bool owner_impersonate_path_owner(
+    const char *path, enum trust_scope scope, struct owner_saved *saved);
 
-/* Be root again. Keeps errno, and may be called after owner_enter has failed. */
-void owner_leave(struct owner_saved *saved);
+/* Switches the thread back to root. Preserves errno; safe after a failed
+ * owner_impersonate_path_owner. */
+void owner_end_impersonation(struct owner_saved *saved);
 
-/* open(2) for reading, as the owner; with O_NONBLOCK, so that a FIFO does not block. */
-int owner_open(const char *path);
+/* Opens `path` for reading as its owner. Uses O_NONBLOCK, so that a FIFO does not block. */
+int owner_open_as_file_owner(const char *path);
 
 #endif

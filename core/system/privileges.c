@@ -1,5 +1,7 @@
 #include "system/privileges.h"
 
+#include "base/names.h"
+
 #include <cap-ng.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -13,96 +15,100 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define RIGHTS_PRIORITY 50 /* of the guardian, see its main.c */
-#define RIGHTS_BIT(cap) (1U << (cap))
+#define GUARDIAN_RT_PRIORITY 50 /* real-time priority; see programs/guardian/main.c */
+#define CAPABILITY_BIT(cap)  (1U << (cap))
 
 static const unsigned kept[] = {CAP_NET_ADMIN, CAP_NET_RAW};
 #define KEPT (sizeof kept / sizeof kept[0])
 
-/* ---- Capabilities of a thread, without a library: also after a fork ---------------------- */
+/* ---- Thread capabilities by raw system calls, which are safe after fork() ---------------- */
 
-static bool get(struct __user_cap_data_struct data[2])
+static bool get_capabilities(struct __user_cap_data_struct data[2])
 {
     struct __user_cap_header_struct head = {_LINUX_CAPABILITY_VERSION_3, 0};
 
     return syscall(SYS_capget, &head, data) == 0;
 }
 
-static bool set(const struct __user_cap_data_struct data[2])
+static bool set_capabilities(const struct __user_cap_data_struct data[2])
 {
     struct __user_cap_header_struct head = {_LINUX_CAPABILITY_VERSION_3, 0};
 
     return syscall(SYS_capset, &head, data) == 0;
 }
 
-void privileges_lend(bool lend)
+void privileges_set_ambient_caps(bool lend)
 {
     struct __user_cap_data_struct data[2];
 
-    /* Root's programs have all of root's rights in any case. */
-    if (geteuid() == 0 || !get(data)) {
+    /* Root needs no ambient capabilities: the programs that it starts have all capabilities. */
+    if (geteuid() == 0 || !get_capabilities(data)) {
         return;
     }
     data[0].inheritable = lend ? data[0].permitted : 0;
     data[1].inheritable = 0;
-    set(data); /* what is no more inheritable is not ambient either */
+    set_capabilities(data); /* clearing an inheritable capability also clears the ambient one */
     for (size_t i = 0; i < KEPT && lend; i++) {
-        if ((data[0].permitted & RIGHTS_BIT(kept[i])) != 0) {
+        if ((data[0].permitted & CAPABILITY_BIT(kept[i])) != 0) {
             prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, kept[i], 0, 0);
         }
     }
 }
 
-bool privileges_renounce(const struct rights_user *user)
+bool privileges_drop_all(const struct privileges_user *user)
 {
     const struct __user_cap_data_struct none[2] = {{0}};
 
-    /* ping has its own in its file, and does not even start where it can't have it. */
+    /* Keep CAP_NET_RAW in the bounding set: ping has that file capability, and needs it. */
     for (int cap = 0; prctl(PR_CAPBSET_READ, cap, 0, 0, 0) >= 0; cap++) {
         if (cap != CAP_NET_RAW) {
-            prctl(PR_CAPBSET_DROP, cap, 0, 0, 0); /* root only; others can't gain any */
+            /* Shrinking the bounding set fails unless root; other users can't gain capabilities. */
+            prctl(PR_CAPBSET_DROP, cap, 0, 0, 0);
         }
     }
-    /* The bare calls: those of the library stop all threads, of which a fork has one. */
+    /* Use raw system calls: libc's wrappers signal all threads, but a forked child has only one. */
     if (user != NULL && (syscall(SYS_setgroups, user->n_groups, user->group) != 0 ||
                          syscall(SYS_setresgid, user->gid, user->gid, user->gid) != 0 ||
                          syscall(SYS_setresuid, user->uid, user->uid, user->uid) != 0)) {
         return false;
     }
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0);
-    return set(none);
+    return set_capabilities(none);
 }
 
-/* ---- Another user ------------------------------------------------------------------------ */
+/* ---- Switching to another user ----------------------------------------------------------- */
 
-/* What the guardian asks for when it starts, and could not get later. */
-static void allow_guardian(void)
+/* Raises the memlock and real-time limits for the guardian, which can't raise them without root. */
+static void raise_guardian_rlimits(void)
 {
     const struct rlimit all = {RLIM_INFINITY, RLIM_INFINITY};
-    const struct rlimit priority = {RIGHTS_PRIORITY, RIGHTS_PRIORITY};
+    const struct rlimit priority = {GUARDIAN_RT_PRIORITY, GUARDIAN_RT_PRIORITY};
 
     setrlimit(RLIMIT_MEMLOCK, &all);
     setrlimit(RLIMIT_RTPRIO, &priority);
 }
 
-/* The least that we may set later is the least that root has set. */
-static void set_oom(const char *value)
+/* Writes oom_score_adj. A value set by root is the lowest that the process may set unprivileged. */
+static void set_oom_score_adj(const char *value)
 {
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
     if (fd >= 0) {
         if (write(fd, value, strlen(value)) < 0) {
-            errno = 0; /* the guardian says so, where it matters */
+            errno = 0; /* ignored: the guardian warns if it lacks OOM protection */
         }
         close(fd);
     }
 }
 
-static enum baton_err change(const struct passwd *user, struct baton_error *error)
+static enum baton_err switch_user(const struct passwd *user, struct baton_error *error)
 {
-    int failed = capng_get_caps_process();
+    int failed;
 
-    for (int cap = 0; cap <= CAP_LAST_CAP; cap++) {
+    /* libcap-ng may fail without setting errno, and may set errno although it succeeds. */
+    errno = 0;
+    failed = capng_get_caps_process();
+    for (int cap = 0; failed == 0 && cap <= CAP_LAST_CAP; cap++) {
         if (cap != (int)kept[0] && cap != (int)kept[1]) {
             capng_update(
                 CAPNG_DROP,
@@ -111,21 +117,24 @@ static enum baton_err change(const struct passwd *user, struct baton_error *erro
         }
     }
     if (failed == 0) {
+        errno = 0;
         failed = capng_apply(CAPNG_SELECT_BOUNDS);
     }
     if (failed == 0) {
+        errno = 0;
         failed = capng_change_id((int)user->pw_uid, (int)user->pw_gid, CAPNG_INIT_SUPP_GRP);
+        errno = failed != 0 ? errno : 0;
     }
     if (failed != 0 || geteuid() != user->pw_uid || getuid() != user->pw_uid ||
         prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
         return baton_fail(
-            error, BATON_REFUSED, "can't become the user %s: %s (step %d)", user->pw_name,
-            strerror(errno), failed);
+            error, BATON_REFUSED, "can't become the user %s: %s (libcap-ng returned %d)",
+            user->pw_name, errno != 0 ? strerror(errno) : "the user ID did not change", failed);
     }
     return BATON_OK;
 }
 
-enum baton_err privileges_become(const char *user, bool guarded, struct baton_error *error)
+enum baton_err privileges_switch_user(const char *user, bool guarded, struct baton_error *error)
 {
     char buffer[4096];
     struct passwd entry, *found = NULL;
@@ -133,7 +142,8 @@ enum baton_err privileges_become(const char *user, bool guarded, struct baton_er
 
     if (getpwnam_r(user, &entry, buffer, sizeof buffer, &found) != 0 || found == NULL) {
         return baton_fail(
-            error, BATON_INVALID, "there is no user %s: make it, or name another", user);
+            error, BATON_INVALID, "there is no user %s: create that user, or name another one",
+            user);
     }
     if (entry.pw_uid == geteuid()) {
         return BATON_OK;
@@ -144,12 +154,12 @@ enum baton_err privileges_become(const char *user, bool guarded, struct baton_er
             "only root can become the user %s: start batond as root or as that user", user);
     }
     if (guarded) {
-        allow_guardian();
-        set_oom("-1000");
+        raise_guardian_rlimits();
+        set_oom_score_adj("-1000");
     }
-    err = change(found, error);
+    err = switch_user(found, error);
     if (guarded) {
-        set_oom("0");
+        set_oom_score_adj("0");
     }
     if (err == BATON_OK) {
         setenv("HOME", entry.pw_dir, 1);
@@ -157,18 +167,18 @@ enum baton_err privileges_become(const char *user, bool guarded, struct baton_er
     return err;
 }
 
-/* ---- For good ---------------------------------------------------------------------------- */
+/* ---- Hardening --------------------------------------------------------------------------- */
 
-void privileges_settle(void)
+void privileges_forbid_dumps_and_ambient(void)
 {
     struct rlimit core;
 
     if (getrlimit(RLIMIT_CORE, &core) == 0) {
-        core.rlim_cur = 0; /* a service that we start may set its own again */
+        core.rlim_cur = 0; /* only the soft limit, so that a started service can raise it again */
         setrlimit(RLIMIT_CORE, &core);
     }
-    privileges_lend(false);
-    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* last: the kernel resets it with other rights */
+    privileges_set_ambient_caps(false);
+    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* last, because a change of credentials resets this flag */
 }
 
 void privileges_format(char *text, size_t size)
@@ -177,17 +187,13 @@ void privileges_format(char *text, size_t size)
     char buffer[4096], rights[64] = "";
     struct passwd entry, *found = NULL;
 
-    get(data);
+    get_capabilities(data);
     if (getpwuid_r(geteuid(), &entry, buffer, sizeof buffer, &found) != 0) {
         found = NULL;
     }
     for (size_t i = 0; i < KEPT; i++) {
-        if ((data[0].permitted & RIGHTS_BIT(kept[i])) != 0) {
-            size_t used = strlen(rights);
-
-            snprintf(
-                rights + used, sizeof rights - used, "%s%s", used > 0 ? ", " : "",
-                capng_capability_to_name(kept[i]));
+        if ((data[0].permitted & CAPABILITY_BIT(kept[i])) != 0) {
+            names_append_with_comma(rights, sizeof rights, capng_capability_to_name(kept[i]));
         }
     }
     snprintf(

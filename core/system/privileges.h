@@ -1,9 +1,8 @@
-/* What this process may do, and what the programs may that it starts.
+/* Limits the privileges of this process and of the programs that it starts.
  *
- * Of root's powers Baton needs two: CAP_NET_ADMIN (floating addresses) and CAP_NET_RAW (their
- * announcement, pings). They stay with the process itself; what it starts has none of them, but
- * for the guardian, which has to take addresses away.
- */
+ * Baton needs two capabilities: CAP_NET_ADMIN for floating addresses, and CAP_NET_RAW for address
+ * announcements and pings. Child processes get neither, except the guardian, which must remove
+ * addresses. */
 #ifndef BATON_SYSTEM_PRIVILEGES_H
 #define BATON_SYSTEM_PRIVILEGES_H
 
@@ -13,31 +12,31 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-/* From root to `user`, with its groups, the two capabilities and a HOME, and no way back: neither
- * we nor a child can get more. With `guarded` a guardian that we start can still lock its memory
- * and run in real time. Before any thread. Where we are `user` already only HOME is as it was. */
-enum baton_err privileges_become(const char *user, bool guarded, struct baton_error *error);
+/* Switches permanently from root to `user` with its groups and HOME, keeping only the two network
+ * capabilities. With `guarded`, a guardian started later can still lock its memory and run in real
+ * time. Call this before creating threads. Does nothing if the process already runs as `user`. */
+enum baton_err privileges_switch_user(const char *user, bool guarded, struct baton_error *error);
 
-/* Before the first secret is read: no core dump, nobody but root looks into our memory, and our
- * children get no capability. */
-void privileges_settle(void);
+/* Disables core dumps, access to this process's memory by users other than root, and inheritance of
+ * capabilities. Call this before the first secret is read. */
+void privileges_forbid_dumps_and_ambient(void);
 
-/* For the start of one program, and then no more: it has the capabilities that we have. The
- * calling thread only. */
-void privileges_lend(bool lend);
+/* Sets whether programs started by the calling thread inherit its capabilities. Enable this only
+ * while one program is being started. */
+void privileges_set_ambient_caps(bool lend);
 
-struct rights_user {
+struct privileges_user {
     uid_t uid;
     gid_t gid;
     int n_groups;
     const gid_t *group;
 };
 
-/* In a child between fork and exec: become `user` (NULL: stay who we are) and keep no capability,
- * nor a way to one but for ping's. Calls nothing but the kernel. */
-bool privileges_renounce(const struct rights_user *user);
+/* Switches to `user` (NULL: keeps the current one) and drops all capabilities; only ping can regain
+ * CAP_NET_RAW. Makes only system calls, so it is safe between fork and exec. */
+bool privileges_drop_all(const struct privileges_user *user);
 
-/* "runs as baton (user 998) with net_admin, net_raw, system calls are filtered" */
+/* Describes the process's user, capabilities and seccomp state, for the log. */
 void privileges_format(char *text, size_t size);
 
 #endif

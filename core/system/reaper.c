@@ -11,30 +11,32 @@
 #include <time.h>
 #include <unistd.h>
 
-#define REAPER_STOP       SIGUSR1
-#define REAPER_SWEEP_MS   1000 /* what can't be killed in that time (a dead disk) is left */
-#define REAPER_BREATHE_NS 2000000
+#define REAPER_STOP     SIGUSR1
+#define REAPER_SWEEP_MS 1000 /* after this time, unkillable processes are abandoned */
+#define REAPER_POLL_NS  2000000
 
-/* ---- The program ------------------------------------------------------------------------- */
+/* ---- Starting the program ---------------------------------------------------------------- */
 
-static bool renounce(const struct program *program)
+static bool drop_privileges(const struct program *program)
 {
     return !program->reaped || (program->user == NULL && geteuid() == 0) ||
-           privileges_renounce(program->user);
+           privileges_drop_all(program->user);
 }
 
-/* As spawn.c's caller would say it; no more than a fork of ours may do. */
-static void complain(const char *name, int error)
+/* Prints why exec failed to stderr. Uses only async-signal-safe calls, as required after fork(). */
+static void print_exec_error(const char *name, int error)
 {
-    const char *why = error == ENOENT ? ": there is no such program\n" : ": permission denied\n";
+    const char *why = error == ENOENT   ? ": there is no such program\n"
+                      : error == EACCES ? ": permission denied\n"
+                                        : ": execve failed\n";
 
     if (write(2, "can't run ", 10) < 0 || write(2, name, strlen(name)) < 0 ||
         write(2, why, strlen(why)) < 0) {
-        return; /* nobody listens */
+        return; /* stderr is broken, so the exec error can't be printed */
     }
 }
 
-static void become(
+static void exec_program(
     const char *const *argv, const char *const *env, const struct spawn_pipes *pipes,
     const struct program *program)
 {
@@ -47,19 +49,19 @@ static void become(
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     if (dup2(pipes->in[0], 0) == 0 && dup2(pipes->out[1], 1) == 1 && dup2(pipes->err[1], 2) == 2 &&
-        close_range(3, ~0U, 0) == 0 && renounce(program)) {
+        close_range(3, ~0U, 0) == 0 && drop_privileges(program)) {
         execvpe(argv[0], (char *const *)argv, (char *const *)env);
     }
     number = errno;
     if (!program->reaped) {
-        complain(argv[0], number);
+        print_exec_error(argv[0], number);
     }
     _exit(number == ENOENT ? 127 : 126);
 }
 
-/* ---- What it leaves ---------------------------------------------------------------------- */
+/* ---- Killing leftover processes ---------------------------------------------------------- */
 
-/* Kill our children, as the kernel lists them. False: it has no such list. */
+/* Sends SIGKILL to all children. Returns false if /proc does not provide the list of children. */
 static bool kill_children(void)
 {
     char text[1024];
@@ -92,11 +94,11 @@ static int64_t reaper_now_ms(void)
     return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
 }
 
-/* A child that dies leaves us its own children: again, until there are none. False: some can't be
- * killed, or fork faster than they die. */
-static bool sweep(const sigset_t *wanted)
+/* Kills children until none is left, because each one that dies passes its own children to the
+ * reaper. Returns false on timeout: some can't be killed, or fork faster than they die. */
+static bool kill_descendants(const sigset_t *signals)
 {
-    const struct timespec breath = {0, REAPER_BREATHE_NS};
+    const struct timespec poll_interval = {0, REAPER_POLL_NS};
     int64_t until_ms = reaper_now_ms() + REAPER_SWEEP_MS;
     pid_t pid;
 
@@ -106,15 +108,15 @@ static bool sweep(const sigset_t *wanted)
         if (pid < 0) {
             return true;
         }
-        sigtimedwait(wanted, NULL, &breath);
+        sigtimedwait(signals, NULL, &poll_interval);
     }
     return false;
 }
 
-/* ---- The reaper -------------------------------------------------------------------------- */
+/* ---- The reaper process ------------------------------------------------------------------ */
 
-/* As the program ended, so that who waits for us learns it. */
-static void end_as(int status)
+/* Exits with the program's exit code or signal, so that the reaper's parent sees that status. */
+static void exit_with_status(int status)
 {
     const struct rlimit no_core = {0, 0};
     sigset_t one;
@@ -131,14 +133,14 @@ static void end_as(int status)
     _exit(128 + WTERMSIG(status));
 }
 
-/* Returns true when the program has ended; false if the parent orders a stop, or dies. Its death
- * is signalled with SIGCONT, because the program may have stopped its whole process group. */
-static bool wait_for(pid_t parent, pid_t program, const sigset_t *wanted, int *status)
+/* Returns true when the program has exited; false if the parent requests a stop or dies. The
+ * parent-death signal is SIGCONT, because the program may have stopped its whole process group. */
+static bool wait_for_program(pid_t parent, pid_t program, const sigset_t *signals, int *status)
 {
     pid_t pid;
     int one;
 
-    while (getppid() == parent && sigwaitinfo(wanted, NULL) != REAPER_STOP) {
+    while (getppid() == parent && sigwaitinfo(signals, NULL) != REAPER_STOP) {
         while ((pid = waitpid(-1, &one, WNOHANG)) > 0) {
             if (pid == program) {
                 *status = one;
@@ -149,21 +151,20 @@ static bool wait_for(pid_t parent, pid_t program, const sigset_t *wanted, int *s
     return false;
 }
 
-static void reap_children(
+static void run_reaper(
     pid_t parent, const char *const *argv, const char *const *env, const struct spawn_pipes *pipes,
     const struct program *program)
 {
-    sigset_t wanted;
+    sigset_t signals;
     pid_t pid;
-    int status = SIGKILL; /* as waitpid says it */
+    int status = SIGKILL; /* wait status of a process that was killed by SIGKILL */
     bool ended;
 
-    signal(SIGCHLD, SIG_DFL); /* all are blocked, and stay so */
-    sigemptyset(&wanted);
-    sigaddset(&wanted, SIGCHLD);
-    sigaddset(&wanted, SIGCONT);
-
-    sigaddset(&wanted, REAPER_STOP);
+    signal(SIGCHLD, SIG_DFL); /* all signals are blocked, and stay blocked */
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGCHLD);
+    sigaddset(&signals, SIGCONT);
+    sigaddset(&signals, REAPER_STOP);
     if (setsid() < 0 || chdir("/") != 0 ||
         (program->reaped && prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) ||
         prctl(PR_SET_PDEATHSIG, SIGCONT) != 0) {
@@ -172,20 +173,20 @@ static void reap_children(
     prctl(PR_SET_NAME, program->reaped ? "baton-hook" : "baton-step");
     pid = fork();
     if (pid == 0) {
-        become(argv, env, pipes, program);
+        exec_program(argv, env, pipes, program);
     }
-    close_range(0, ~0U, 0); /* above all the pipes: who reads them is to see their end */
+    close_range(0, ~0U, 0); /* close the pipes in particular, so that their readers can see EOF */
     if (pid < 0) {
         _exit(126);
     }
-    ended = wait_for(parent, pid, &wanted, &status);
+    ended = wait_for_program(parent, pid, &signals, &status);
     if (!program->reaped && !ended) {
         kill(0, SIGKILL);
     }
-    if (program->reaped && !sweep(&wanted) && getppid() != parent) {
-        kill(0, SIGKILL); /* the group, all at once; else child.c does it when we have ended */
+    if (program->reaped && !kill_descendants(&signals) && getppid() != parent) {
+        kill(0, SIGKILL); /* kill the process group; a living parent does this itself in child.c */
     }
-    end_as(status);
+    exit_with_status(status);
 }
 
 int reaper_start(
@@ -196,13 +197,13 @@ int reaper_start(
     sigset_t all, before;
     int failed;
 
-    /* No handler of ours may run in the reaper: it would write to the loop's own pipe. */
+    /* Block all signals: in the reaper, a handler would write to the parent's event loop pipe. */
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     *pid = fork();
     failed = *pid < 0 ? errno : 0;
     if (*pid == 0) {
-        reap_children(parent, argv, env, pipes, program);
+        run_reaper(parent, argv, env, pipes, program);
         _exit(126);
     }
     pthread_sigmask(SIG_SETMASK, &before, NULL);
@@ -212,5 +213,5 @@ int reaper_start(
 void reaper_stop(pid_t pid)
 {
     kill(pid, REAPER_STOP);
-    kill(pid, SIGCONT); /* where the program has stopped its group */
+    kill(pid, SIGCONT); /* in case the program has stopped its process group */
 }

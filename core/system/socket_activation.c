@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define FIRST_GIVEN 3 /* SD_LISTEN_FDS_START */
+#define FIRST_LISTEN_FD 3 /* SD_LISTEN_FDS_START in systemd's sd-daemon.h */
 
 int socket_activation_fd(void)
 {
@@ -14,5 +14,5 @@ int socket_activation_fd(void)
     bool ours =
         pid != NULL && n != NULL && strcmp(n, "1") == 0 && strtol(pid, NULL, 10) == (long)getpid();
 
-    return ours && fcntl(FIRST_GIVEN, F_SETFD, FD_CLOEXEC) == 0 ? FIRST_GIVEN : -1;
+    return ours && fcntl(FIRST_LISTEN_FD, F_SETFD, FD_CLOEXEC) == 0 ? FIRST_LISTEN_FD : -1;
 }

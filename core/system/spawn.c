@@ -12,8 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* One of ours, where it is set. */
-static int keep_variable(const char **env, int n, const char *name, char *text, size_t size)
+/* Copies the environment variable `name`, if it is set, to env[n]. Returns the new entry count. */
+static int copy_env_variable(const char **env, int n, const char *name, char *text, size_t size)
 {
     const char *value = getenv(name);
 
@@ -25,7 +25,7 @@ static int keep_variable(const char **env, int n, const char *name, char *text, 
     return n + 1;
 }
 
-const char *const *spawn_environment(void)
+const char *const *spawn_build_default_environment(void)
 {
     static char home[300], zone[100], credentials[300], record[300];
     static const char *env[SPAWN_ENVIRONMENT_MAX];
@@ -37,18 +37,19 @@ const char *const *spawn_environment(void)
     value = getenv("HOME");
     snprintf(home, sizeof home, "HOME=%s", value != NULL ? value : "/");
     env[n++] = home;
-    n = keep_variable(env, n, "TZ", zone, sizeof zone);
-    /* Hooks have passwords too, see systemd.exec(5). */
-    n = keep_variable(env, n, "CREDENTIALS_DIRECTORY", credentials, sizeof credentials);
-    n = keep_variable(
-        env, n, "BATON_RECORD", record, sizeof record); /* of a set-up: see shared_folder.lua */
+    n = copy_env_variable(env, n, "TZ", zone, sizeof zone);
+    /* Hooks need systemd's credentials too; see systemd.exec(5). */
+    n = copy_env_variable(env, n, "CREDENTIALS_DIRECTORY", credentials, sizeof credentials);
+    n = copy_env_variable(
+        /* baton-migrate sets BATON_RECORD for shared_folder.lua. */
+        env, n, "BATON_RECORD", record, sizeof record);
     env[n] = NULL;
     return env;
 }
 
-/* A descriptor above 2, so that dup2 to 0, 1, 2 in the child can't overwrite one that is
- * still needed; the daemon may have been started with those closed. */
-static int above_stdio(int fd)
+/* Moves `fd` above 2, so that dup2 to 0, 1 and 2 in the child can't overwrite a descriptor that is
+ * still needed. The daemon may have been started with those three closed. */
+static int move_above_stdio(int fd)
 {
     int moved;
 
@@ -60,19 +61,19 @@ static int above_stdio(int fd)
     return moved;
 }
 
-/* `ours` is the end that we keep. */
-static bool pipe_make(int pair[2], int ours)
+/* Creates a pipe, and makes pair[ours], the parent's end, non-blocking. */
+static bool create_pipe(int pair[2], int ours)
 {
     if (pipe2(pair, O_CLOEXEC) != 0) {
         pair[0] = pair[1] = -1;
         return false;
     }
-    pair[0] = above_stdio(pair[0]);
-    pair[1] = above_stdio(pair[1]);
+    pair[0] = move_above_stdio(pair[0]);
+    pair[1] = move_above_stdio(pair[1]);
     return pair[0] >= 0 && pair[1] >= 0 && fcntl(pair[ours], F_SETFL, O_NONBLOCK) == 0;
 }
 
-static void close_if(int fd)
+static void close_if_open(int fd)
 {
     if (fd >= 0) {
         close(fd);
@@ -81,50 +82,50 @@ static void close_if(int fd)
 
 void spawn_pipes_close(struct spawn_pipes *pipes)
 {
-    close_if(pipes->in[0]);
-    close_if(pipes->in[1]);
-    close_if(pipes->out[0]);
-    close_if(pipes->out[1]);
-    close_if(pipes->err[0]);
-    close_if(pipes->err[1]);
+    close_if_open(pipes->in[0]);
+    close_if_open(pipes->in[1]);
+    close_if_open(pipes->out[0]);
+    close_if_open(pipes->out[1]);
+    close_if_open(pipes->err[0]);
+    close_if_open(pipes->err[1]);
 }
 
-bool spawn_pipes_make(struct spawn_pipes *pipes, const char *file)
+bool spawn_pipes_create(struct spawn_pipes *pipes, const char *file)
 {
     *pipes = (struct spawn_pipes){{-1, -1}, {-1, -1}, {-1, -1}};
-    if (file == NULL ? !pipe_make(pipes->in, 1)
-                     : (pipes->in[0] = above_stdio(open(file, O_RDONLY | O_CLOEXEC))) < 0) {
+    if (file == NULL ? !create_pipe(pipes->in, 1)
+                     : (pipes->in[0] = move_above_stdio(open(file, O_RDONLY | O_CLOEXEC))) < 0) {
         return false;
     }
-    return pipe_make(pipes->out, 0) && pipe_make(pipes->err, 0);
+    return create_pipe(pipes->out, 0) && create_pipe(pipes->err, 0);
 }
 
-/* A program that may lie on a share is started by way of a shell: posix_spawn returns only
- * when the kernel has opened the file, and a dead NFS server would hold up the loop. */
-static const char *const *by_way_of_shell(const char *const *argv, const char **words)
+/* Wraps a program outside the system directories in `sh -c exec`, because it may be on a network
+ * share: posix_spawn blocks until the file is opened, so a dead NFS server would stall the loop. */
+static const char *const *wrap_in_shell(const char *const *argv, const char **shell_argv)
 {
-    static const char *const near[] = {"/usr/", "/bin/", "/sbin/", "/lib"};
+    static const char *const system_prefixes[] = {"/usr/", "/bin/", "/sbin/", "/lib"};
     size_t i;
 
-    for (i = 0; i < sizeof near / sizeof near[0]; i++) {
-        if (strncmp(argv[0], near[i], strlen(near[i])) == 0) {
+    for (i = 0; i < sizeof system_prefixes / sizeof system_prefixes[0]; i++) {
+        if (strncmp(argv[0], system_prefixes[i], strlen(system_prefixes[i])) == 0) {
             return argv;
         }
     }
     if (strchr(argv[0], '/') == NULL) {
         return argv;
     }
-    words[0] = "/bin/sh";
-    words[1] = "-c";
-    words[2] = "exec \"$0\" \"$@\"";
+    shell_argv[0] = "/bin/sh";
+    shell_argv[1] = "-c";
+    shell_argv[2] = "exec \"$0\" \"$@\"";
     for (i = 0; argv[i] != NULL; i++) {
-        words[3 + i] = argv[i];
+        shell_argv[3 + i] = argv[i];
     }
-    words[3 + i] = NULL;
-    return words;
+    shell_argv[3 + i] = NULL;
+    return shell_argv;
 }
 
-void spawn_find(
+void spawn_find_helper_program(
     const char *name, const char *variable, const char *installed, char *path, size_t size)
 {
     const char *named = getenv(variable);
@@ -146,7 +147,15 @@ void spawn_find(
     snprintf(path, size, "%s", installed);
 }
 
-bool spawn_ended(pid_t pid, bool sweep, siginfo_t *info)
+const char *spawn_detect_package_manager(void)
+{
+    if (access("/usr/bin/apt", X_OK) == 0) {
+        return "apt";
+    }
+    return access("/usr/bin/zypper", X_OK) == 0 ? "zypper" : "dnf";
+}
+
+bool spawn_try_reap(pid_t pid, bool sweep, siginfo_t *info)
 {
     memset(info, 0, sizeof *info);
     if (waitid(P_PID, (id_t)pid, info, WEXITED | WNOHANG | WNOWAIT) == 0) {
@@ -161,7 +170,7 @@ bool spawn_ended(pid_t pid, bool sweep, siginfo_t *info)
     return true;
 }
 
-void spawn_kill(pid_t pid)
+void spawn_kill_process_group(pid_t pid)
 {
     if (kill(-pid, SIGKILL) != 0) {
         kill(pid, SIGKILL);
@@ -170,9 +179,10 @@ void spawn_kill(pid_t pid)
 
 int spawn_program(const struct program *program, const struct spawn_pipes *pipes, pid_t *pid)
 {
-    const char *words[SPAWN_WORDS_MAX + 4];
-    const char *const *argv = by_way_of_shell(program->argv, words);
-    const char *const *env = program->env != NULL ? program->env : spawn_environment();
+    const char *shell_argv[SPAWN_ARGS_MAX + 4];
+    const char *const *argv = wrap_in_shell(program->argv, shell_argv);
+    const char *const *env =
+        program->env != NULL ? program->env : spawn_build_default_environment();
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
     sigset_t none, all;
@@ -194,13 +204,13 @@ int spawn_program(const struct program *program, const struct spawn_pipes *pipes
         (failed = posix_spawn_file_actions_adddup2(&actions, pipes->err[1], 2)) == 0) {
         posix_spawn_file_actions_addclosefrom_np(&actions, 3);
         posix_spawn_file_actions_addchdir_np(&actions, "/");
-        if (program->lends) {
-            privileges_lend(true);
+        if (program->inherits_capabilities) {
+            privileges_set_ambient_caps(true);
         }
         failed = posix_spawnp(
             pid, argv[0], &actions, &attributes, (char *const *)argv, (char *const *)env);
-        if (program->lends) {
-            privileges_lend(false);
+        if (program->inherits_capabilities) {
+            privileges_set_ambient_caps(false);
         }
     }
     posix_spawnattr_destroy(&attributes);

@@ -1,5 +1,5 @@
-/* A program's start, by pipes and posix_spawn, and its end: for the daemon, and for the runner,
- * which does the same as another user. */
+/* Starts, kills and reaps child processes, with pipes for stdin, stdout and stderr. Used by batond
+ * and by the runner, which starts programs as another user. */
 #ifndef BATON_SYSTEM_SPAWN_H
 #define BATON_SYSTEM_SPAWN_H
 
@@ -10,48 +10,56 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#define SPAWN_WORDS_MAX       256 /* in a command */
-#define SPAWN_ENVIRONMENT_MAX 8   /* entries of spawn_environment, with its NULL */
+#define SPAWN_ARGS_MAX 256 /* maximum number of arguments of a command */
+#define SPAWN_ENVIRONMENT_MAX                                                                      \
+    8 /* entries of spawn_build_default_environment(), including the final NULL */
 
-#define SPAWN_PATH            "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#define SPAWN_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 struct program {
-    const char *const *argv; /* argv[0]: a path, or a name looked for in SPAWN_PATH */
-    const char *const *env;  /* ends with NULL; NULL: spawn_environment's */
-    bool sweep;              /* when it has ended, kill what it left in its process group */
-    bool reaped; /* when it has ended, kill all that it started, wherever that went: reaper.h */
-    bool bound;  /* when we are gone it and its process group are killed, and not before */
-    const struct rights_user *user; /* NULL, or who runs it, of one that is reaped */
-    bool lends;                     /* it gets our capabilities, see rights.h */
+    const char *const *argv; /* argv[0] is a path, or a name to search for in SPAWN_PATH */
+    const char *const
+        *env;   /* NULL-terminated environment; NULL: use spawn_build_default_environment() */
+    bool sweep; /* when the program exits, kill the rest of its process group */
+    /* when the program exits, kill all its descendants, even detached ones; see reaper.h */
+    bool reaped;
+    bool bound; /* kill the program and its process group when the parent process dies */
+    const struct privileges_user
+        *user;                  /* user to run as, only with `reaped`; NULL: the current user */
+    bool inherits_capabilities; /* the program inherits the parent's capabilities */
 };
 
-struct spawn_pipes { /* [0] is read, [1] written; -1: none */
+struct spawn_pipes { /* index 0 is the read end, 1 the write end; -1: not open */
     int in[2], out[2], err[2];
 };
 
-/* All are closed on exec and above 2; our ends don't block. Unless `file` is NULL in[0] is that
- * file, to be read. False with errno; spawn_pipes_close in any case. */
-bool spawn_pipes_make(struct spawn_pipes *pipes, const char *file);
+/* Creates the three pipes with close-on-exec descriptors above 2; the parent's ends are
+ * non-blocking. If `file` is not NULL, stdin is that file. Returns false and sets errno on failure.
+ * Call spawn_pipes_close in either case. */
+bool spawn_pipes_create(struct spawn_pipes *pipes, const char *file);
 void spawn_pipes_close(struct spawn_pipes *pipes);
 
-/* Where a program of Baton's own is: as the environment's `variable` says, else beside this one,
- * else where it is `installed`. */
-void spawn_find(
+/* Finds one of Baton's own executables: at the path in the environment `variable`, else in the
+ * directory of the running executable, else at the path `installed`. */
+void spawn_find_helper_program(
     const char *name, const char *variable, const char *installed, char *path, size_t size);
 
-/* Has it ended? If so it is reaped, and with `sweep` its group killed first: as long as it is a
- * zombie nobody else can have its number. Where somebody else has reaped it `info` is zero. */
-bool spawn_ended(pid_t pid, bool sweep, siginfo_t *info);
+/* Returns the name of this machine's package manager, for advice: "apt", "zypper" or "dnf". */
+const char *spawn_detect_package_manager(void);
 
-/* Kill it and its process group, also where it has not come to make that yet. What it starts just
- * then ends with spawn_ended's `sweep`. Not for one that is reaped. */
-void spawn_kill(pid_t pid);
+/* Reaps `pid` and returns true if it has exited. With `sweep`, kills its process group first, while
+ * the zombie still reserves the ID. `info` is zeroed if the process was already reaped. */
+bool spawn_try_reap(pid_t pid, bool sweep, siginfo_t *info);
 
-/* The environment of a program by default: PATH, HOME, LANG and, where set, TZ,
+/* Kills the process group of `pid`, or only `pid` if the group does not exist yet. A child forked
+ * at that moment is killed by the `sweep` of spawn_try_reap. Not for a `reaped` program. */
+void spawn_kill_process_group(pid_t pid);
+
+/* Returns the default environment of child processes: PATH, HOME, LANG and, if they are set, TZ,
  * CREDENTIALS_DIRECTORY and BATON_RECORD. */
-const char *const *spawn_environment(void);
+const char *const *spawn_build_default_environment(void);
 
-/* Returns 0 or the error's number. */
+/* Starts `program` in a new session, connected to `pipes`. Returns 0 or an errno. */
 int spawn_program(const struct program *program, const struct spawn_pipes *pipes, pid_t *pid);
 
 #endif

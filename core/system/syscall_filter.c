@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-/* By name: a kernel or an architecture may not have them all. */
-static const char *const for_all[] = {
-#ifndef BATON_LEAK_CHECK /* it looks into its own threads */
+/* System calls are listed by name, because a kernel or an architecture may lack some of them. */
+static const char *const denied_for_all[] = {
+#ifndef BATON_LEAK_CHECK /* LeakSanitizer uses ptrace on the process's own threads */
     "ptrace",
 #endif
     "process_vm_readv",
@@ -43,7 +43,7 @@ static const char *const for_all[] = {
     "uselib",
 };
 
-static const char *const for_users[] = {
+static const char *const denied_for_non_root[] = {
     "mount",         "umount",          "umount2",         "pivot_root",    "chroot",
     "move_mount",    "open_tree",       "fsopen",          "fsconfig",      "fsmount",
     "fspick",        "mount_setattr",   "setns",           "unshare",       "reboot",
@@ -52,7 +52,7 @@ static const char *const for_users[] = {
     "quotactl_fd",   "syslog",          "vhangup",
 };
 
-static int deny(scmp_filter_ctx filter, const char *const *names, size_t count)
+static int deny_syscalls(scmp_filter_ctx filter, const char *const *names, size_t count)
 {
     int failed = 0;
 
@@ -66,8 +66,8 @@ static int deny(scmp_filter_ctx filter, const char *const *names, size_t count)
     return failed;
 }
 
-/* In a user namespace of its own a program has every capability. The flags of clone3 are in memory,
- * where a filter can't look: without it libc takes clone. */
+/* Denies new namespaces, because a program has all capabilities in its own user namespace. seccomp
+ * can't inspect the flags of clone3, so clone3 fails with ENOSYS and libc falls back to clone. */
 static int deny_namespaces(scmp_filter_ctx filter)
 {
     static const uint64_t flags[] = {
@@ -77,7 +77,7 @@ static int deny_namespaces(scmp_filter_ctx filter)
     int failed = seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3), 0);
 
     for (size_t i = 0; i < sizeof flags / sizeof flags[0] && failed == 0; i++) {
-#ifdef __s390__ /* the stack comes first there */
+#ifdef __s390__ /* on s390, the flags are the second argument of clone */
         struct scmp_arg_cmp has = SCMP_A1(SCMP_CMP_MASKED_EQ, flags[i], flags[i]);
 #else
         struct scmp_arg_cmp has = SCMP_A0(SCMP_CMP_MASKED_EQ, flags[i], flags[i]);
@@ -92,16 +92,19 @@ bool syscall_filter_load(char *why, size_t size)
 {
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
     bool root = geteuid() == 0;
-    int failed = deny(filter, for_all, sizeof for_all / sizeof for_all[0]);
+    int failed =
+        deny_syscalls(filter, denied_for_all, sizeof denied_for_all / sizeof denied_for_all[0]);
 
     if (failed == 0 && !root) {
-        failed = deny(filter, for_users, sizeof for_users / sizeof for_users[0]);
+        failed = deny_syscalls(
+            filter, denied_for_non_root,
+            sizeof denied_for_non_root / sizeof denied_for_non_root[0]);
     }
     if (failed == 0 && !root) {
         failed = deny_namespaces(filter);
     }
     if (failed == 0) {
-        /* Services that root's steps start are to have their setuid programs. */
+        /* Root omits no_new_privs, because services that it starts may need setuid programs. */
         failed = seccomp_attr_set(filter, SCMP_FLTATR_CTL_NNP, !root);
     }
     if (failed == 0) {

@@ -4,25 +4,25 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-void tls_say(unsigned long error, char *text, size_t size)
+void tls_format_error(unsigned long error, char *text, size_t size)
 {
     const char *reason = error != 0 ? ERR_reason_error_string(error) : NULL;
 
     ERR_clear_error();
-    snprintf(text, size, "%s", reason != NULL ? reason : "no TLS");
+    snprintf(text, size, "%s", reason != NULL ? reason : "unknown TLS error");
 }
 
-static bool refuse_file(const char *what, const char *file, char *why, size_t size)
+static bool report_unusable_file(const char *what, const char *file, char *why, size_t size)
 {
     char reason[128];
 
-    tls_say(ERR_peek_last_error(), reason, sizeof reason);
+    tls_format_error(ERR_peek_last_error(), reason, sizeof reason);
     snprintf(why, size, "%s %s can't be used: %s", what, file, reason);
     return false;
 }
 
-/* Nobody is there to type it, and OpenSSL's own question would hold up all else. */
-static int on_passphrase(char *text, int size, int writes, void *locked)
+/* Refuses to supply a key's passphrase. OpenSSL's default prompt would block the daemon. */
+static int refuse_passphrase_prompt(char *text, int size, int writes, void *locked)
 {
     (void)text;
     (void)size;
@@ -35,7 +35,7 @@ static bool load_key(SSL_CTX *tls, const char *file, char *why, size_t size)
 {
     bool locked = false, good;
 
-    SSL_CTX_set_default_passwd_cb(tls, on_passphrase);
+    SSL_CTX_set_default_passwd_cb(tls, refuse_passphrase_prompt);
     SSL_CTX_set_default_passwd_cb_userdata(tls, &locked);
     good = SSL_CTX_use_PrivateKey_file(tls, file, SSL_FILETYPE_PEM) == 1 &&
            SSL_CTX_check_private_key(tls) == 1;
@@ -49,13 +49,13 @@ static bool load_key(SSL_CTX *tls, const char *file, char *why, size_t size)
             file, file);
         return false;
     }
-    return good || refuse_file("key", file, why, size);
+    return good || report_unusable_file("key", file, why, size);
 }
 
-static bool tls_load(SSL_CTX *tls, const struct tls_files *files, char *why, size_t size)
+static bool load_tls_files(SSL_CTX *tls, const struct tls_files *files, char *why, size_t size)
 {
     if (SSL_CTX_use_certificate_chain_file(tls, files->certificate) != 1) {
-        return refuse_file("certificate", files->certificate, why, size);
+        return report_unusable_file("certificate", files->certificate, why, size);
     }
     if (!load_key(tls, files->key, why, size)) {
         return false;
@@ -64,27 +64,27 @@ static bool tls_load(SSL_CTX *tls, const struct tls_files *files, char *why, siz
         return true;
     }
     if (SSL_CTX_load_verify_file(tls, files->ca) != 1) {
-        return refuse_file("CA", files->ca, why, size);
+        return report_unusable_file("CA", files->ca, why, size);
     }
     SSL_CTX_set_client_CA_list(tls, SSL_load_client_CA_file(files->ca));
     return true;
 }
 
-SSL_CTX *tls_server(const struct tls_files *files, char *why, size_t size)
+SSL_CTX *tls_create_server_context(const struct tls_files *files, char *why, size_t size)
 {
     SSL_CTX *tls = SSL_CTX_new(TLS_server_method());
     char reason[128];
 
     if (tls == NULL || SSL_CTX_set_min_proto_version(tls, TLS1_2_VERSION) != 1) {
-        tls_say(ERR_peek_last_error(), reason, sizeof reason);
+        tls_format_error(ERR_peek_last_error(), reason, sizeof reason);
         snprintf(why, size, "OpenSSL offers no TLS 1.2 here: %s", reason);
         SSL_CTX_free(tls);
         return NULL;
     }
     SSL_CTX_set_options(tls, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION);
-    SSL_CTX_set_mode(tls, SSL_MODE_RELEASE_BUFFERS); /* 34 KiB for each that is silent */
+    SSL_CTX_set_mode(tls, SSL_MODE_RELEASE_BUFFERS); /* saves 34 KiB per idle connection */
     SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
-    if (!tls_load(tls, files, why, size)) {
+    if (!load_tls_files(tls, files, why, size)) {
         SSL_CTX_free(tls);
         return NULL;
     }

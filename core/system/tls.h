@@ -1,5 +1,5 @@
-/* TLS of a listener that others connect to: 1.2 or later, nothing renegotiated, no session kept, so
- * that each who comes is looked at. */
+/* TLS settings for listeners: TLS 1.2 or later, no renegotiation, and no session resumption, so
+ * that every client is authenticated anew. */
 #ifndef BATON_SYSTEM_TLS_H
 #define BATON_SYSTEM_TLS_H
 
@@ -7,14 +7,14 @@
 #include <stddef.h>
 
 struct tls_files {
-    const char *certificate, *key; /* PEM; the certificate with its chain */
-    const char *ca;                /* whom we believe who others are; NULL: nobody is asked */
+    const char *certificate, *key; /* PEM files; the certificate file includes the chain */
+    const char *ca; /* CA that verifies client certificates; NULL: none is requested */
 };
 
-/* NULL with a sentence that names the file. */
-SSL_CTX *tls_server(const struct tls_files *files, char *why, size_t size);
+/* Creates a TLS server context. Returns NULL and fills `why` on failure. */
+SSL_CTX *tls_create_server_context(const struct tls_files *files, char *why, size_t size);
 
-/* OpenSSL's words for its error, and no error is left in its queue. */
-void tls_say(unsigned long error, char *text, size_t size);
+/* Writes OpenSSL's description of `error` to `text`, and clears OpenSSL's error queue. */
+void tls_format_error(unsigned long error, char *text, size_t size);
 
 #endif

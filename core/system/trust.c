@@ -12,8 +12,8 @@
 
 #define PREFIX "credential:"
 
-/* systemd's own place, for those who look from outside the service. */
-static const char *folder(void)
+/* Returns the directory of systemd's credentials; outside the service, that of batond.service. */
+static const char *get_credentials_directory(void)
 {
     const char *named = getenv("CREDENTIALS_DIRECTORY");
 
@@ -22,12 +22,12 @@ static const char *folder(void)
 
 static char service_user[64] = BATON_USER;
 
-void trust_also(const char *user)
+void trust_set_service_user(const char *user)
 {
     snprintf(service_user, sizeof service_user, "%s", user);
 }
 
-bool trust_owner(uid_t uid)
+bool trust_is_trusted_uid(uid_t uid)
 {
     char buffer[4096];
     struct passwd entry, *found = NULL;
@@ -39,9 +39,9 @@ bool trust_owner(uid_t uid)
            found != NULL && entry.pw_uid == uid;
 }
 
-/* ---- Who may write it ---------------------------------------------------------------- */
+/* ---- Ownership and permissions ------------------------------------------------------- */
 
-static bool refuse_path(
+static bool report_unsafe_mode(
     const char *path, const struct stat *st, const char *what, const char *how, char *why,
     size_t size)
 {
@@ -51,9 +51,9 @@ static bool refuse_path(
     return false;
 }
 
-static bool is_owned(const char *path, const struct stat *st, char *why, size_t size)
+static bool has_trusted_owner(const char *path, const struct stat *st, char *why, size_t size)
 {
-    if (!trust_owner(st->st_uid)) {
+    if (!trust_is_trusted_uid(st->st_uid)) {
         snprintf(
             why, size,
             "%s belongs to user %u, neither root nor the daemon's user: chown -h root %s", path,
@@ -63,41 +63,42 @@ static bool is_owned(const char *path, const struct stat *st, char *why, size_t 
     return true;
 }
 
-/* `others`: the bits that nobody else may have. */
-static bool is_closed(
+/* Returns true if the file has none of the permission bits in `others`; else fills `why`. */
+static bool has_safe_mode(
     const char *path, const struct stat *st, mode_t others, char *why, size_t size)
 {
     mode_t open = st->st_mode & others;
 
     if ((open & S_IWOTH) != 0) {
-        return refuse_path(
+        return report_unsafe_mode(
             path, st, "can be written by everybody",
             (st->st_mode & S_IWGRP) != 0 ? "chmod go-w" : "chmod o-w", why, size);
     }
     if ((open & S_IWGRP) != 0) {
-        return refuse_path(path, st, "can be written by its group", "chmod g-w", why, size);
+        return report_unsafe_mode(path, st, "can be written by its group", "chmod g-w", why, size);
     }
     return open == 0 ||
-           refuse_path(path, st, "can be read by others than its owner", "chmod 600", why, size);
+           report_unsafe_mode(
+               path, st, "can be read by others than its owner", "chmod 600", why, size);
 }
 
-static bool is_good(
+static bool satisfies_permission_rule(
     const char *path, const struct stat *st, enum trust_rule rule, char *why, size_t size)
 {
-    if (rule == TRUST_FOLDER ? !S_ISDIR(st->st_mode) : !S_ISREG(st->st_mode)) {
+    if (rule == TRUST_DIRECTORY ? !S_ISDIR(st->st_mode) : !S_ISREG(st->st_mode)) {
         snprintf(
-            why, size, "%s is not a %s: name another", path,
-            rule == TRUST_FOLDER ? "folder" : "regular file");
+            why, size, "%s is not a %s: correct the path", path,
+            rule == TRUST_DIRECTORY ? "directory" : "regular file");
         return false;
     }
     if (rule == TRUST_LOOSE) {
-        return is_closed(path, st, S_IWOTH, why, size);
+        return has_safe_mode(path, st, S_IWOTH, why, size);
     }
-    return is_owned(path, st, why, size) &&
-           is_closed(path, st, rule == TRUST_SECRET ? 077 : 022, why, size);
+    return has_trusted_owner(path, st, why, size) &&
+           has_safe_mode(path, st, rule == TRUST_SECRET ? 077 : 022, why, size);
 }
 
-bool trust_file(const char *path, enum trust_rule rule, char *why, size_t size)
+bool trust_check_file(const char *path, enum trust_rule rule, char *why, size_t size)
 {
     struct stat st;
 
@@ -105,107 +106,111 @@ bool trust_file(const char *path, enum trust_rule rule, char *why, size_t size)
         snprintf(why, size, "%s: %s", path, strerror(errno));
         return false;
     }
-    return is_good(path, &st, rule, why, size);
+    return satisfies_permission_rule(path, &st, rule, why, size);
 }
 
-static bool is_good_way(const char *path, const struct stat *st, char *why, size_t size)
+static bool is_safe_parent_directory(
+    const char *path, const struct stat *st, char *why, size_t size)
 {
-    return is_owned(path, st, why, size) &&
-           ((st->st_mode & S_ISVTX) != 0 || is_closed(path, st, 022, why, size));
+    return has_trusted_owner(path, st, why, size) &&
+           ((st->st_mode & S_ISVTX) != 0 || has_safe_mode(path, st, 022, why, size));
 }
 
-/* ---- The way to it ------------------------------------------------------------------- */
+/* ---- Walking a path ------------------------------------------------------------------ */
 
 #define LINKS_MAX 40
 
-struct way {
-    char done[PATH_MAX], left[PATH_MAX]; /* "/etc" has been looked at, "baton/baton.xml" not yet */
+struct path_walk {
+    /* the resolved prefix of the path, and the unresolved rest */
+    char done[PATH_MAX], left[PATH_MAX];
     int links;
 };
 
-/* Take the next name off `left` and put it behind `done`; false: there is none, or no room. */
-static bool trust_step(struct way *way)
+/* Moves the next path component from `left` to `done`. Returns false at the end or on overflow. */
+static bool walk_next_component(struct path_walk *walk)
 {
-    char *name = way->left + strspn(way->left, "/");
-    size_t len = strcspn(name, "/"), used = strlen(way->done);
+    char *name = walk->left + strspn(walk->left, "/");
+    size_t len = strcspn(name, "/"), used = strlen(walk->done);
 
-    if (len == 0 || used + 1 + len >= sizeof way->done) {
+    if (len == 0 || used + 1 + len >= sizeof walk->done) {
         return false;
     }
-    if (len == 2 && strncmp(name, "..", 2) == 0) { /* `done` has no link in it */
-        char *slash = strrchr(way->done, '/');
+    /* `done` contains no symlink, so ".." just removes its last component */
+    if (len == 2 && strncmp(name, "..", 2) == 0) {
+        char *slash = strrchr(walk->done, '/');
 
         if (slash != NULL) {
             *slash = '\0';
         }
     } else if (len != 1 || name[0] != '.') {
-        way->done[used] = '/';
-        memcpy(way->done + used + 1, name, len);
-        way->done[used + 1 + len] = '\0';
+        walk->done[used] = '/';
+        memcpy(walk->done + used + 1, name, len);
+        walk->done[used + 1 + len] = '\0';
     }
-    memmove(way->left, name + len, strlen(name + len) + 1);
+    memmove(walk->left, name + len, strlen(name + len) + 1);
     return true;
 }
 
-/* Go on where the link at the end of `done` leads to. */
-static bool trust_follow(struct way *way)
+/* Replaces the symlink at the end of `done` with its target, which is prepended to `left`. */
+static bool walk_follow_symlink(struct path_walk *walk)
 {
     char to[PATH_MAX], left[PATH_MAX];
-    ssize_t len = readlink(way->done, to, sizeof to - 1);
+    ssize_t len = readlink(walk->done, to, sizeof to - 1);
 
-    if (len <= 0 || ++way->links > LINKS_MAX) {
+    if (len <= 0 || ++walk->links > LINKS_MAX) {
         errno = len <= 0 ? errno : ELOOP;
         return false;
     }
     to[len] = '\0';
-    if (snprintf(left, sizeof left, "%s/%s", to, way->left) >= PATH_MAX) {
+    if (snprintf(left, sizeof left, "%s/%s", to, walk->left) >= PATH_MAX) {
         errno = ENAMETOOLONG;
         return false;
     }
-    memcpy(way->left, left, sizeof left);
+    memcpy(walk->left, left, sizeof left);
     if (to[0] == '/') {
-        way->done[0] = '\0';
+        walk->done[0] = '\0';
     } else {
-        *strrchr(way->done, '/') = '\0';
+        *strrchr(walk->done, '/') = '\0';
     }
     return true;
 }
 
-static bool trust_begin(const char *path, struct way *way)
+static bool path_walk_init(const char *path, struct path_walk *walk)
 {
     char here[PATH_MAX] = "";
 
-    *way = (struct way){.links = 0};
+    *walk = (struct path_walk){.links = 0};
     if (path[0] != '/' && getcwd(here, sizeof here) == NULL) {
         return false;
     }
     errno = ENAMETOOLONG;
-    return snprintf(way->left, sizeof way->left, "%s/%s", here, path) < PATH_MAX;
+    return snprintf(walk->left, sizeof walk->left, "%s/%s", here, path) < PATH_MAX;
 }
 
-bool trust_path(const char *path, enum trust_rule rule, char *why, size_t size)
+bool trust_check_file_and_parent_dirs(
+    const char *path, enum trust_rule rule, char *why, size_t size)
 {
-    struct way way;
+    struct path_walk walk;
     struct stat st;
-    bool good = trust_begin(path, &way) && lstat("/", &st) == 0;
+    bool good = path_walk_init(path, &walk) && lstat("/", &st) == 0;
 
-    if (good && !is_good_way("/", &st, why, size)) {
+    if (good && !is_safe_parent_directory("/", &st, why, size)) {
         return false;
     }
-    while (good && trust_step(&way)) {
-        const char *at = way.done[0] != '\0' ? way.done : "/";
-        bool last = way.left[strspn(way.left, "/")] == '\0';
+    while (good && walk_next_component(&walk)) {
+        const char *at = walk.done[0] != '\0' ? walk.done : "/";
+        bool last = walk.left[strspn(walk.left, "/")] == '\0';
 
         if (lstat(at, &st) != 0) {
             good = false;
         } else if (S_ISLNK(st.st_mode)) {
-            if (!is_owned(at, &st, why, size)) {
+            if (!has_trusted_owner(at, &st, why, size)) {
                 return false;
             }
-            good = trust_follow(&way);
+            good = walk_follow_symlink(&walk);
         } else if (last) {
-            return is_good(at, &st, rule, why, size);
-        } else if (!is_good_way(at, &st, why, size)) {
+            return satisfies_permission_rule(at, &st, rule, why, size);
+        } else if (!is_safe_parent_directory(at, &st, why, size)) {
             return false;
         }
     }
@@ -213,65 +218,67 @@ bool trust_path(const char *path, enum trust_rule rule, char *why, size_t size)
     return false;
 }
 
-/* ---- Who can redirect it ------------------------------------------------------------- */
+/* ---- Users who can redirect a path --------------------------------------------------- */
 
-#define FIRST_PERSON 1000 /* UID_MIN and UID_MAX of login.defs(5) */
-#define LAST_PERSON  60000
+#define LOGIN_UID_MIN 1000 /* UID_MIN and UID_MAX of login.defs(5) */
+#define LOGIN_UID_MAX 60000
 
-static bool is_distrusted(uid_t uid, enum trust_whom whom)
+static bool is_untrusted_uid(uid_t uid, enum trust_scope scope)
 {
     const char *sudo = getenv("SUDO_UID");
 
     if (uid == 0 || (sudo != NULL && strtoul(sudo, NULL, 10) == uid)) {
         return false;
     }
-    return whom == TRUST_NO_USER || uid < FIRST_PERSON || uid > LAST_PERSON || trust_owner(uid);
+    return scope == TRUST_NO_USER || uid < LOGIN_UID_MIN || uid > LOGIN_UID_MAX ||
+           trust_is_trusted_uid(uid);
 }
 
-uid_t trust_path_owner(const char *path, enum trust_whom whom)
+uid_t trust_find_untrusted_path_owner(const char *path, enum trust_scope scope)
 {
-    struct way way;
+    struct path_walk walk;
     struct stat st;
 
     /* In a user namespace, "/" belongs to an unmapped user, and root has no special rights. */
-    if (geteuid() != 0 || !trust_begin(path, &way) || lstat("/", &st) != 0 || st.st_uid != 0) {
+    if (geteuid() != 0 || !path_walk_init(path, &walk) || lstat("/", &st) != 0 || st.st_uid != 0) {
         return 0;
     }
-    while (trust_step(&way)) {
-        bool last = way.left[strspn(way.left, "/")] == '\0';
+    while (walk_next_component(&walk)) {
+        bool last = walk.left[strspn(walk.left, "/")] == '\0';
         bool in_public_folder = S_ISDIR(st.st_mode) && (st.st_mode & S_IWOTH) != 0;
 
-        if (lstat(way.done[0] != '\0' ? way.done : "/", &st) != 0) {
+        if (lstat(walk.done[0] != '\0' ? walk.done : "/", &st) != 0) {
             break;
         }
-        if ((!last || in_public_folder || S_ISLNK(st.st_mode)) && is_distrusted(st.st_uid, whom)) {
+        if ((!last || in_public_folder || S_ISLNK(st.st_mode)) &&
+            is_untrusted_uid(st.st_uid, scope)) {
             return st.st_uid;
         }
-        if (S_ISLNK(st.st_mode) && !trust_follow(&way)) {
+        if (S_ISLNK(st.st_mode) && !walk_follow_symlink(&walk)) {
             break;
         }
     }
     return 0;
 }
 
-/* ---- Credentials --------------------------------------------------------------------- */
+/* ---- systemd credentials ------------------------------------------------------------- */
 
-char *trust_credential(const char *name)
+char *trust_credential_name_to_path(const char *name)
 {
     return strncmp(name, PREFIX, strlen(PREFIX)) == 0
-               ? text_format("%s/%s", folder(), name + strlen(PREFIX))
+               ? text_format_alloc("%s/%s", get_credentials_directory(), name + strlen(PREFIX))
                : NULL;
 }
 
-bool trust_is_credential(const char *path)
+bool trust_is_systemd_credential_path(const char *path)
 {
-    size_t len = strlen(folder());
+    size_t len = strlen(get_credentials_directory());
 
-    return strncmp(path, folder(), len) == 0 && path[len] == '/' &&
+    return strncmp(path, get_credentials_directory(), len) == 0 && path[len] == '/' &&
            strchr(path + len + 1, '/') == NULL;
 }
 
-bool trust_has_credentials(void)
+bool trust_has_systemd_credentials_dir(void)
 {
     return getenv("CREDENTIALS_DIRECTORY") != NULL;
 }

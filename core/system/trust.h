@@ -1,8 +1,8 @@
-/* Whom a file may belong to that batond relies on, and where the service manager puts secrets.
+/* Checks the owners and permissions of files that batond relies on, and locates systemd
+ * credentials.
  *
- * Under systemd a secret need not lie in a file that batond's user owns: LoadCredential= of
- * systemd.exec(5) hands it over in a folder that nobody else can enter.
- */
+ * With LoadCredential= of systemd.exec(5), batond's user need not own a secret's file: systemd
+ * provides the secret in a directory that no other user can enter. */
 #ifndef BATON_SYSTEM_TRUST_H
 #define BATON_SYSTEM_TRUST_H
 
@@ -12,48 +12,51 @@
 #include <sys/types.h>
 
 enum trust_rule {
-    TRUST_LOOSE = 0, /* not everybody may write it: enough to simulate with */
-    TRUST_FILE,      /* root or we own it, and nobody else may write it */
-    TRUST_FOLDER,    /* a folder, likewise */
-    TRUST_SECRET,    /* a file, likewise, that nobody else may read */
+    TRUST_LOOSE = 0, /* the file is not world-writable; sufficient for a simulation */
+    TRUST_FILE,      /* owned by root or the current user, and writable only by the owner */
+    TRUST_DIRECTORY, /* like TRUST_FILE, but for a directory */
+    TRUST_SECRET,    /* like TRUST_FILE, and also readable only by the owner */
 };
 
-/* Is the file, or what a link leads to, as the rule says? False with a sentence that names it, its
- * mode and what to do. */
-bool trust_file(const char *path, enum trust_rule rule, char *why, size_t size);
+/* Returns true if the file, after following symlinks, satisfies `rule`. Otherwise fills `why` with
+ * the path, the problem and the fix. */
+bool trust_check_file(const char *path, enum trust_rule rule, char *why, size_t size);
 
-/* May we act by it? As sshd does: also each folder on the way from / and each link there belong to
- * root or us, and nobody else may write them; a folder with the sticky bit, like /tmp, is fine. */
-bool trust_path(const char *path, enum trust_rule rule, char *why, size_t size);
+/* Like trust_check_file, but also checks the whole path, as sshd does: each directory and
+ * symlink must have a trusted owner, and only the owner may write a directory, unless it is
+ * sticky (/tmp). */
+bool trust_check_file_and_parent_dirs(
+    const char *path, enum trust_rule rule, char *why, size_t size);
 
-/* Whose folders root must not use with its own rights. */
-enum trust_whom {
+/* Selects the users whose directories root must not access with root's own permissions. */
+enum trust_scope {
     TRUST_NO_USER =
-        0,        /* anybody's: for files of Baton, whose folder's owner is the daemon's user */
-    TRUST_PEOPLE, /* only those of the daemon's user and of system users: for a file that the
-                     administrator names, which may be below somebody's home */
+        0, /* distrust all users: for Baton's own files, in a directory of the daemon's user */
+    /* Distrust only the daemon's user and system users: for a file that the administrator names,
+     * which may be in a home directory. */
+    TRUST_LOGIN_USERS,
 };
 
-/* The first user who could redirect `path`: the owner of a folder or link on the way. The file need
- * not exist. 0: there is none, or the caller is not root. The user who ran sudo counts as root. */
-uid_t trust_path_owner(const char *path, enum trust_whom whom);
+/* Returns the first distrusted owner of a directory or symlink in `path`, who could redirect the
+ * path. The file need not exist. Returns 0 if there is none, or the caller is not root. The user
+ * who ran sudo counts as root. */
+uid_t trust_find_untrusted_path_owner(const char *path, enum trust_scope scope);
 
-/* Root, or who we are. To root also the user that the service runs as: `batond --check` and
- * `baton` read the same files. */
-bool trust_owner(uid_t uid);
+/* Returns true if `uid` is root or the current user. Root also trusts the service's user, because
+ * `batond --check` and `baton` read the same files as the service. */
+bool trust_is_trusted_uid(uid_t uid);
 
-/* Where root reads for a daemon that will be this user: his files count, too. */
-void trust_also(const char *user);
+/* Sets the user that batond will run as, whose files root also trusts. */
+void trust_set_service_user(const char *user);
 
-/* "credential:webhook": the path of that credential, owned by the caller; NULL where `name` is
- * something else. */
-char *trust_credential(const char *name);
+/* Returns the malloc'd path for a name such as "credential:webhook"; NULL for any other name. */
+char *trust_credential_name_to_path(const char *name);
 
-/* Is it one of them? They belong to root and may have an ACL for the service's user, which shows
- * as the group's right to read. */
-bool trust_is_credential(const char *path);
+/* Returns true if `path` is a systemd credential. Credentials belong to root and may have an ACL
+ * for the service's user, which appears as group read permission. */
+bool trust_is_systemd_credential_path(const char *path);
 
-/* False outside the service, where they need not be there. */
-bool trust_has_credentials(void);
+/* Returns true if systemd has passed credentials to this process. */
+bool trust_has_systemd_credentials_dir(void);
 
 #endif

@@ -1,44 +1,40 @@
---- <fence kind="arp"/>: a node of a group of addresses is clear when no other node gets an ARP or NDP answer for them.
---
--- This is the guarantee of VRRP, and no more: a node that comes back has the addresses until Baton removes them.
+--- <fence kind="arp"/>: counts a node as fenced when no other node gets an ARP or NDP reply for the floating addresses.
+---
+--- Only for groups of addresses. As with VRRP, a node that comes back still has the addresses until Baton removes them.
 
 local fence_levels = require "fence_levels"
 local neighbours   = require "neighbours"
 local remote       = require "remote"
+local tables       = require "tables"
 
 local fence_arp = {}
 
-local function find_other_resource(resources)
-    for _, r in ipairs(resources) do
-        if r.kind ~= "address" then
-            return r
-        end
-    end
+local function find_non_address_resource(resources)
+    return tables.find(resources, function(r) return r.kind ~= "address" end)
 end
 
----@param element FenceElement
----@param list ResourceList
----@return Fence
 function fence_arp.from_xml(element, list)
-    local other = find_other_resource(list)
+    local other = find_non_address_resource(list)
     fence_levels.read_attributes(element, {})
     if other then
-        fence_levels.fail(element, "it is only for a group of addresses, and would not stop %s: use another fence; "
-            .. "see baton-fencing(7)", other.name)
+        fence_levels.raise_error(element,
+            "this fence is only for a group of addresses, and would not stop %s: use another "
+            .. "fence; see baton-fencing(7)", other.name)
     elseif remote.is_windows(group.nodes[1]) then
-        fence_levels.fail(element, "only Linux nodes can ask their neighbours: use another fence")
+        fence_levels.raise_error(element, "only Linux nodes can send the ARP and NDP requests: use another fence")
     elseif next(element.settings) then
-        fence_levels.fail(element, "it takes no <set>")
+        fence_levels.raise_error(element, "this fence takes no <set>")
     end
-    local function run(node)
-        local left = find_other_resource(list:resources_on(node, true))
+    local function await_arp_silence(node)
+        local left = find_non_address_resource(list:resources_maybe_started_on(node, true))
         if left then
-            return false, left.name .. " of an earlier configuration may still run there"
+            return false, left.name .. " of an earlier configuration may still run on the node"
         end
-        return neighbours.await_silence(list, node)
+        return neighbours.confirm_no_arp_replies(list, node)
     end
-    return { action { name = "ARP silence", deadline = neighbours.timeout(list), run = run },
-        checks = { neighbours.check(list) } }
+    return { action { name = "ARP silence", deadline = neighbours.max_silence_wait_seconds(list),
+        run = await_arp_silence },
+        checks = { neighbours.make_arp_preflight_check(list) } }
 end
 
 return fence_arp

@@ -7,35 +7,36 @@ local powershell   = require "powershell"
 local fence_hyper_v = { takes_hosts = true }
 
 local POWER   = script_file "hyper_v/power.ps1"
-local TIMEOUT = 60 -- seconds. The first request logs in and loads the module Hyper-V, in a third of that time.
+local TIMEOUT = 60 -- seconds; the first request must log in and load the Hyper-V module in a third of this time
 
 -- Returns the host and the name of the node's virtual machine.
 local function locate_vm(element, node)
     local settings, first = fence_levels.read_settings(element, node), next(element.hosts)
     for name in pairs(settings) do
         if name ~= "host" and name ~= "vm" then
-            fence_levels.fail(element, '<set name=%q>: the name must be "host" or "vm"', name)
+            fence_levels.raise_error(element, '<set name=%q>: the name must be "host" or "vm"', name)
         end
     end
     local host = settings.host or not next(element.hosts, first) and first
     if not first then
-        fence_levels.fail(element, 'add <host name="…" address="…"> with a <winrm>; see baton-fencing(7)')
+        fence_levels.raise_error(element, 'add <host name="…" address="…"> with a <winrm>; see baton-fencing(7)')
     elseif not host then
-        fence_levels.fail(element, 'there are several hosts: add <set node=%q name="host" value="…"/>', node.name)
+        fence_levels.raise_error(element, 'there are several hosts: add <set node=%q name="host" value="…"/>',
+            node.name)
     elseif not element.hosts[host] then
-        fence_levels.fail(element, "there is no <host> %q for %s in this fence", host, node.name)
+        fence_levels.raise_error(element, "there is no <host> %q for %s in this fence", host, node.name)
     end
     return host, settings.vm or node.name
 end
 
--- By the node's name. Two nodes with one virtual machine would make the fence of one turn the other off.
+-- Returns each node's virtual machine, by node name. Rejects duplicates: fencing one node would turn off the other.
 local function locate_vms(element)
     local vms, owners = {}, {}
     for _, node in ipairs(group.nodes) do
         local host, name = locate_vm(element, node)
         local key = host .. "/" .. name:lower()
         if owners[key] then
-            fence_levels.fail(element, "%s and %s are both the virtual machine %q on %s: correct one",
+            fence_levels.raise_error(element, "%s and %s are both the virtual machine %q on %s: correct one",
                 owners[key], node.name, name, host)
         end
         vms[node.name], owners[key] = { host = host, name = name }, node.name
@@ -43,17 +44,15 @@ local function locate_vms(element)
     return vms
 end
 
----@param element FenceElement
----@param list ResourceList
----@return Fence
 function fence_hyper_v.from_xml(element, list)
-    local options = fence_levels.read_attributes(element, power_switch.attributes { timeout = "integer" })
+    local options = fence_levels.read_attributes(element, { power_on = "boolean", timeout = "integer" })
     local vms = locate_vms(element)
-    local function make_request(node, verb)
+    local function make_vm_power_request(node, verb)
         local vm = vms[node.name]
         return { host = vm.host, command = powershell.request(POWER, verb, vm.name).command }
     end
-    return power_switch.new(element, list, power_switch.by_program("Hyper-V", options.timeout or TIMEOUT, make_request))
+    return power_switch.new(element, list,
+        power_switch.from_program("Hyper-V", options.timeout or TIMEOUT, make_vm_power_request))
 end
 
 return fence_hyper_v

@@ -1,21 +1,21 @@
---- The file server of the shared folder: cut a node off, ask, let it in again. For fence_share.lua.
---
--- The file server is no node of the group, so the controller runs ssh itself. A packet filter does the work:
--- it holds for every protocol and account, and for files that are open already.
+--- Blocks, queries and restores a node's access to the file server, for fence_share.lua.
+---
+--- The file server is not a node of the group, so the controller runs ssh itself. The block is a firewall rule, which
+--- applies to every protocol and account, and to files that are already open.
 
 local powershell = require "powershell"
 local remote     = require "remote"
 
 local file_server = {}
 
--- Both scripts get a verb, the rule's name and the node's addresses. "ask" exits with 3 if the node is cut off.
--- "check" and "cut" fail if a rule would not hold. The node's connections are closed because its locks would
--- keep the next server out of the files. On Linux "check" prints the file server's addresses.
+-- Both scripts take a verb, the rule's name and the node's addresses. "ask" exits with 3 if the node is blocked.
+-- "check" and "cut" fail if a rule would have no effect. "cut" also closes the node's connections, because its file
+-- locks would block the next server. On Linux, "check" prints the file server's addresses.
 
 local LINUX = script_file "file_server/fence.sh"
 local WINDOWS = script_file "file_server/fence.ps1"
 
--- As cmd.exe takes it.
+-- A command that runs a PowerShell script from stdin, quoted for cmd.exe.
 local READS_SCRIPT = { "powershell.exe", "-NoProfile", "-NonInteractive", "-Command",
     '"& ([ScriptBlock]::Create([Console]::In.ReadToEnd()))"' }
 local WRAPPED = [[
@@ -31,18 +31,18 @@ local ROUTE = script_file "file_server/route.sh"
 local NODE_TIMEOUT = 15 -- seconds
 
 ---@class FileServer
----@field server string       as ssh calls it: "root@nas01"
----@field system? string      "windows": it has OpenSSH; otherwise it is a Linux with nftables
----@field ssh_config? string  file on the controller that names the key and the known hosts
----@field addresses table<Node, string>  all of each node, separated by blanks
+---@field server string       the ssh destination, such as "root@nas01"
+---@field system? string      "windows": Windows with OpenSSH; otherwise Linux with nftables
+---@field ssh_config? string  an ssh configuration file on the controller, for the key and the known hosts
+---@field addresses table<Node, string>  all IP addresses of each node, separated by blanks
 ---@field timeout number      seconds
 
---- Run the file server's script about a node. Waits.
+--- Runs the fence script on the file server, for one node. Waits.
 ---@param spec FileServer
 ---@param node Node
----@param verb "check"|"cut"|"ask"|"give"
+---@param verb "check"|"cut"|"ask"|"give"  test the setup, block the node, query the block, or remove the block
 ---@return Result
-function file_server.run(spec, node, verb)
+function file_server.run_fence_script(spec, node, verb)
     local name, addresses = ("baton-%s.%s"):format(group.name, node.name), spec.addresses[node]
     local request = spec.system == "windows" and { command = READS_SCRIPT,
         input = WRAPPED:format(powershell.request(WINDOWS, verb, name, addresses).command[3]) }
@@ -53,16 +53,16 @@ function file_server.run(spec, node, verb)
         table.insert(command, 2, "-F" .. spec.ssh_config)
     end
     return exec { command = command, input = request.input, timeout = spec.timeout,
-        asks = verb == "ask" and node.name .. ".share_access.up" or nil,
+        query = verb == "ask" and node.name .. ".share_access.up" or nil,
         effect = verb == "cut" and node.name .. ".share_access.off"
             or verb == "give" and node.name .. ".share_access.on" or nil }
 end
 
--- SMB keeps working over any address that the cut leaves out.
-local function check_windows_node(spec, node)
+-- Checks that the fence covers all of the node's addresses: SMB would keep working over any other.
+local function check_fence_covers_windows(spec, node)
     local result = powershell.run(node, { timeout = NODE_TIMEOUT }, ADDRESSES)
     if not result.ok then
-        return nil, remote.complaint(result)
+        return nil, remote.format_error(result)
     end
     local known = (" %s 127.0.0.1 ::1 "):format(spec.addresses[node])
     for _, one in ipairs(group.addresses) do
@@ -72,39 +72,41 @@ local function check_windows_node(spec, node)
     for address in result.out:gmatch "([%x:.]+)%S*" do
         missing[#missing + 1] = not known:find(" " .. address .. " ", 1, true) and address or nil
     end
-    return #missing == 0, missing[1] and "the fence does not cover " .. table.concat(missing, ", ")
+    return #missing == 0,
+        missing[1] and "the file server's fence would not block the node's address " .. table.concat(missing, ", ")
 end
 
--- `listing` is what "check" has printed.
-local function check_linux_node(spec, node, listing)
+-- Checks that the file server's firewall rule would cover the node's mount of the share. `listing` has the file
+-- server's addresses.
+local function check_fence_covers_linux(spec, node, listing)
     local result = node:exec { command = remote.shell(ROUTE, group.share), timeout = NODE_TIMEOUT }
     local server, source = result.out:match "^(%S+) (%S+)"
     if result.unknown then
-        return remote.unanswered(result)
+        return remote.to_unknown(result)
     elseif not (result.ok and server) then
-        return false, remote.complaint(result)
+        return false, remote.format_error(result)
     elseif not (" %s "):format(spec.addresses[node]):find(" " .. source .. " ", 1, true) then
-        return false, ("the fence does not cover %s, from which the share is mounted"):format(source)
+        return false, ("the fence would not block %s, the address from which the node mounts the share"):format(source)
     elseif spec.system ~= "windows" and not listing:find(" " .. server .. "/", 1, true) then
-        return false, ("the share is mounted from %s, which is no address of %s"):format(server, spec.server)
+        return false, ("the share is mounted from %s, which is not an address of %s"):format(server, spec.server)
     end
-    return true, ("it would block %s"):format(spec.addresses[node])
+    return true, ("the fence would block %s"):format(spec.addresses[node])
 end
 
---- For preflight: would a cut work, and end the node's writes?
+--- Returns the preflight check that the file server could block a node, and that this would end the node's writes.
 ---@param spec FileServer
 ---@return Check
-function file_server.check(spec)
-    return check { name = "fence-share", title = "the file server can cut it off the share",
-        advice = "see THE FILE SERVER in baton-fencing(7)", timeout = spec.timeout + NODE_TIMEOUT + 1,
+function file_server.make_fence_preflight_check(spec)
+    return check { name = "fence-share", title = "the file server can cut the server off the share",
+        advice = 'see "The file server" in baton-fencing(7)', timeout = spec.timeout + NODE_TIMEOUT + 1,
         run = function(node)
-            local result = file_server.run(spec, node, "check")
+            local result = file_server.run_fence_script(spec, node, "check")
             if not result.ok then
-                return false, remote.complaint(result)
+                return false, remote.format_error(result)
             elseif remote.is_windows(node) then
-                return check_windows_node(spec, node)
+                return check_fence_covers_windows(spec, node)
             end
-            return check_linux_node(spec, node, result.out)
+            return check_fence_covers_linux(spec, node, result.out)
         end }
 end
 

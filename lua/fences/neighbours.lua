@@ -1,17 +1,17 @@
---- Asks the other Linux nodes whether anything answers ARP or NDP for a node's floating addresses.
+--- Checks whether any host answers ARP or NDP for a floating address. The other Linux nodes send the requests.
 
 local neighbours = {}
 
-local ROUNDS     = 3    -- each listens for a second
-local LISTEN_MIN = 0.9  -- seconds. A request that has ended sooner has not listened
-local TIMEOUT    = 4    -- seconds for one request
-local AT_ONCE    = 4    -- requests to one node
-local START_TIME = 10   -- seconds for which a node accepts a start that an earlier batond or policy has sent
+local ROUNDS     = 3    -- ARP or NDP requests for each address; each listens for one second
+local LISTEN_MIN = 0.9  -- seconds; an ARP request that ends sooner has not listened for replies
+local TIMEOUT    = 4    -- seconds for one ARP or NDP request
+local AT_ONCE    = 4    -- maximum number of concurrent ARP probes on one node
+local START_TIME = 10   -- seconds for which a node may still run a start that an earlier batond or policy sent
 
--- Asking for 64 addresses would take a minute. A start adds them in their order and a stop removes them in reverse, so
--- a node that has any has the first. Of many addresses, this takes the first of each interface and family, and the
--- first that the last status has shown, which a person may have added. Without `seen`, after an edit, it takes all.
-local function list_addresses(resources, seen)
+-- Returns the addresses to probe. Probing 64 would take a minute, but addresses are added in order and removed in
+-- reverse, so a node that has any has the first. So of many addresses, this returns the first of each interface and
+-- family, and the first in the last status, which an operator may have added. Without `seen` it returns all.
+local function select_addresses_to_probe(resources, seen)
     local all, firsts, is_covered = {}, {}, {}
     for i, r in ipairs(resources) do
         if r.kind == "address" then
@@ -24,31 +24,33 @@ local function list_addresses(resources, seen)
     return (#all <= AT_ONCE or not seen) and all or firsts
 end
 
-local function send(node, op, place)
-    return address { op = op, node = node, address = place.address, interface = place.interface, timeout = TIMEOUT }
+local function send_arp_or_ndp_request(node, op, target)
+    return address { op = op, node = node, address = target.address, interface = target.interface, timeout = TIMEOUT }
 end
 
--- Returns true if nobody answers, false if somebody does, and nil if that is not known; and why.
-local function listen(node, place)
-    local result = send(node, "unique", place)
-    result = result.unknown and send(node, "unique", place) or result -- The next try of a fence is a minute away.
+-- Sends ARP or NDP for one address from the node. Returns true if no host replies, false if one does, or nil if
+-- unknown; and why.
+local function is_address_silent_on_arp(node, target)
+    local result = send_arp_or_ndp_request(node, "unique", target)
+    -- Retry the ARP request now, because a failed fence is repeated only after a minute.
+    result = result.unknown and send_arp_or_ndp_request(node, "unique", target) or result
     if result.failed then
-        return false, ("%s hears that %s"):format(node.name, result.detail)
+        return false, ("%s reports that %s"):format(node.name, result.detail)
     elseif not result.ok or result.latency < LISTEN_MIN then
-        return nil, ("%s can't ask its neighbours for %s: %s")
-            :format(node.name, place.address, result.ok and "is perl installed?" or result.detail)
+        return nil, ("%s can't send an ARP or NDP request for %s: %s")
+            :format(node.name, target.address, result.ok and "is perl installed?" or result.detail)
     end
     return true
 end
 
--- Returns as `listen` does, for all addresses.
-local function listen_to_all(node, places)
+-- Sends ARP or NDP for all addresses from the node. Returns true if no host replies, false if one does, or nil.
+local function are_all_addresses_silent_on_arp(node, targets)
     local is_silent, why, jobs = true, nil, {}
-    for first = 1, math.min(AT_ONCE, #places) do
+    for first = 1, math.min(AT_ONCE, #targets) do
         jobs[first] = function()
-            for i = first, #places, AT_ONCE do
+            for i = first, #targets, AT_ONCE do
                 for _ = 1, is_silent and ROUNDS or 0 do
-                    local answer, detail = listen(node, places[i])
+                    local answer, detail = is_address_silent_on_arp(node, targets[i])
                     if not answer then
                         is_silent, why = is_silent ~= false and answer, is_silent == false and why or detail
                         return
@@ -61,69 +63,66 @@ local function listen_to_all(node, places)
     return is_silent, why
 end
 
---- Seconds that `await_silence` may take.
+--- Returns the maximum time that neighbours.confirm_no_arp_replies takes.
 ---@param list ResourceList
----@return number
-function neighbours.timeout(list)
+---@return number seconds
+function neighbours.max_silence_wait_seconds(list)
     return START_TIME + 2 * TIMEOUT * ROUNDS * (#list // AT_ONCE + 2)
 end
 
---- Succeeds if another node has heard no answer for 3 s for each address that the node may have, and none has heard
---- one. Waits.
----@param list ResourceList
----@param node Node
----@return boolean silent
----@return string why
-function neighbours.await_silence(list, node)
-    local resources, jobs = list:resources_on(node, true), {}
-    local places = list_addresses(resources, resources == list and list.seen[node])
-    local ping_host, heard, failure = nil, nil, "no other node answers"
-    -- A start that is on its way could add an address after the silence.
+--- Succeeds if, for 3 s, another node gets no reply for any address that the node may have, and no node gets one.
+--- Waits.
+function neighbours.confirm_no_arp_replies(list, node)
+    local resources, jobs = list:resources_maybe_started_on(node, true), {}
+    local targets = select_addresses_to_probe(resources, resources == list and list.seen[node])
+    local observer, replies, failure = nil, nil, "no other node answers"
+    -- A start request that is still in flight could add a floating address after the ARP check.
     sleep(math.max((list.seen[node].start_expires or list.loaded_at + START_TIME) - now(), 0))
     for _, other in ipairs(group.nodes) do
         jobs[#jobs + 1] = other ~= node and other.running ~= nil and function()
-            local is_silent, why = listen_to_all(other, places)
-            ping_host, heard = is_silent and other or ping_host, is_silent == false and why or heard
+            local is_silent, why = are_all_addresses_silent_on_arp(other, targets)
+            observer, replies = is_silent and other or observer, is_silent == false and why or replies
             failure = is_silent == nil and why or failure
         end or nil
     end
     if jobs[1] then
         parallel(table.unpack(jobs))
     end
-    if heard or not ping_host then
-        return false, heard or failure
+    if replies or not observer then
+        return false, replies or failure
     end
-    return true, ("%s has heard no answer for the addresses for %d s"):format(ping_host.name, ROUNDS)
+    return true, ("%s got no ARP or NDP reply for the addresses for %d s"):format(observer.name, ROUNDS)
 end
 
-local function find_owner(place, node)
+local function find_address_owner(target, node)
     for _, other in ipairs(group.nodes) do
-        if other ~= node and send(other, "present", place).ok then
+        if other ~= node and send_arp_or_ndp_request(other, "present", target).ok then
             return other
         end
     end
 end
 
---- For preflight: a node that does not hear the active node would take it for dead.
----@param list ResourceList
----@return Check
-function neighbours.check(list)
-    return check { name = "fence-arp", title = "the server hears who has the floating addresses",
+--- Returns the preflight check that each node gets the active node's ARP replies; otherwise it would report that node
+--- dead.
+function neighbours.make_arp_preflight_check(list)
+    return check { name = "fence-arp", title = "the server gets ARP or NDP replies for the floating addresses",
         timeout = 30 + 4 * TIMEOUT * #list,
         advice = "install perl, and connect the interface of <address> of all servers to one network segment",
         run = function(node)
-            local heard = 0
-            for _, place in ipairs(list_addresses(list, {})) do
-                local owner = find_owner(place, node)
-                local is_silent, why = listen(node, place)
+            local replies = 0
+            for _, target in ipairs(select_addresses_to_probe(list, {})) do
+                local owner = find_address_owner(target, node)
+                local is_silent, why = is_address_silent_on_arp(node, target)
                 if is_silent == nil then
                     return false, why
-                elseif is_silent and owner and send(owner, "present", place).ok then
-                    return false, ("%s has %s, but no answer arrives here"):format(owner.name, place.address)
+                elseif is_silent and owner and send_arp_or_ndp_request(owner, "present", target).ok then
+                    return false, ("%s has the address %s, but no ARP or NDP reply reaches this node")
+                        :format(owner.name, target.address)
                 end
-                heard = heard + (owner and 1 or 0)
+                replies = replies + (owner and 1 or 0)
             end
-            return true, heard > 0 and "it hears the active node" or "it can ask; no other node has an address now"
+            return true, replies > 0 and "the active node replies"
+                or "ARP or NDP requests can be sent; no other node has a floating address now"
         end }
 end
 

@@ -1,55 +1,53 @@
---- Switches a node on again after a power fence has switched it off, so that it can take over later.
---
--- A probe does this work, so it neither delays the failover nor fails the fence, and status shows a failure. The start
--- record has what a restart must not forget.
+--- Powers a node on again after a power fence. The node can then take over later.
+---
+--- A probe does this work, so it neither delays the failover nor fails the fence, and the status shows a failure. The
+--- state that must survive a restart of batond is in the start record.
 
 local remote = require "remote"
 
 local power_on = {}
 
-local OFF_TIME    = 5   -- seconds from the fence to the first attempt: a power supply needs a pause
+local OFF_TIME    = 5   -- seconds from the power-off to the first power-on attempt: a power supply needs a pause
 local ATTEMPTS    = 5
 local RETRY_AFTER = 10  -- seconds
-local EXPIRES     = 900 -- seconds after the fence. Later an administrator may rely on the node being off
-local BOOT_EVERY  = 60  -- seconds between two checks of what starts at boot
-local BOOT_TIMEOUT = 10 -- seconds for that check
+-- seconds after a fence within which power-on is tried; later an administrator may rely on "off"
+local EXPIRES     = 900
+local BOOT_EVERY  = 60  -- seconds between two checks whether a resource starts at boot
+local BOOT_TIMEOUT = 10 -- seconds for one check whether a resource starts at boot
 
 local IS_ENABLED = script_file "preflight/is_enabled.sh"
 
----@class PowerRecord  of one node, in the start record
----@field autostart? string|false  the resource that starts at boot; false: none; nil: not known
----@field switch? string           the PowerSwitch by which Baton has switched the node off
----@field at? integer              the wall time of that
+---@class PowerRecord  the persistent state for powering one node on again after a fence
+---@field autostart? string|false  the name of a resource that starts at boot; false: none; nil: unknown
+---@field switch? string           the key of the PowerSwitch with which Baton powered the node off
+---@field at? integer              the wall time at which Baton powered the node off
 
 ---@class PowerOn
 ---@field probe Probe
 local PowerOn = {}
 PowerOn.__index = PowerOn
 
-function PowerOn:record_of(node)
+function PowerOn:get_saved_state(node)
     return self.list:start_record().power[node.name] or {}
 end
 
---- Remember that the switch is about to switch off a node that is on.
----@param node Node
----@param switch PowerSwitch
+--- Schedules a power-on for a running node that the switch is about to power off.
 function PowerOn:schedule(node, switch)
     self.nodes[node] = { attempts = 0 }
-    self.list:start_record():set_power(node,
-        { autostart = self:record_of(node).autostart, switch = self.keys[switch], at = math.floor(wall()) })
+    self.list:start_record():set_power_on_state(node,
+        { autostart = self:get_saved_state(node).autostart, switch = self.keys[switch], at = math.floor(wall()) })
 end
 
---- Forget that Baton has switched the node off.
----@param node Node
+--- Cancels the scheduled power-on of a node.
 function PowerOn:cancel(node)
-    self.list:start_record():set_power(node, { autostart = self:record_of(node).autostart })
+    self.list:start_record():set_power_on_state(node, { autostart = self:get_saved_state(node).autostart })
 end
 
--- Returns as PowerRecord.autostart.
-function PowerOn:find_autostart(node)
-    for _, r in ipairs(self.list:resources_on(node, true)) do
+-- Returns the name of a resource that starts at boot on the node, false if there is none, or nil if unknown.
+function PowerOn:find_resource_started_at_boot(node)
+    for _, r in ipairs(self.list:resources_maybe_started_on(node, true)) do
         local command = r.autostart and r.autostart.command or r.unit and remote.shell(IS_ENABLED, r.unit)
-        local result = command and node:exec { command = command, asks = "disabled at boot", timeout = BOOT_TIMEOUT }
+        local result = command and node:exec { command = command, query = "disabled at boot", timeout = BOOT_TIMEOUT }
         if result and not result.ok then
             return result.code == 3 and r.name or nil
         end
@@ -57,37 +55,39 @@ function PowerOn:find_autostart(node)
     return false
 end
 
--- A node that is off can't be asked, so this is done while it answers.
-function PowerOn:check_boot(node)
+-- Records periodically whether a resource starts at boot, because a node can't be queried once it is off.
+function PowerOn:recheck_start_at_boot(node)
     local state = self.nodes[node]
     if now() >= (state.check_at or 0) then
         state.check_at = now() + BOOT_EVERY
-        local autostart, record = deadline(BOOT_TIMEOUT, self.find_autostart, self, node), self:record_of(node)
+        local autostart, record = deadline(BOOT_TIMEOUT, self.find_resource_started_at_boot, self, node),
+            self:get_saved_state(node)
         if autostart ~= nil and autostart ~= record.autostart then
-            self.list:start_record():set_power(node, { autostart = autostart, switch = record.switch, at = record.at })
+            self.list:start_record():set_power_on_state(node,
+                { autostart = autostart, switch = record.switch, at = record.at })
         end
     end
 end
 
-function PowerOn:find_obstacle(record)
+function PowerOn:find_reason_to_stay_off(record)
     if record.autostart then
         return record.autostart .. " would start at boot"
     elseif record.autostart == nil then
         return "it is not known whether the service would start at boot"
     elseif not self.switches[record.switch] then
-        return "the fence has been changed"
+        return "the fence's configuration has changed"
     elseif wall() > record.at + EXPIRES then
-        return ("the fence was more than %d minutes ago"):format(EXPIRES // 60)
+        return ("the node was fenced more than %d minutes ago"):format(EXPIRES // 60)
     end
 end
 
-function PowerOn:give_up(node, why)
+function PowerOn:abandon_power_on(node, why)
     self:cancel(node)
     self.nodes[node].failure = "the fence has switched the node off, and it stays off: " .. why
     log("warning", ("%s: %s"):format(node.name, self.nodes[node].failure))
 end
 
-function PowerOn:attempt(node, switch)
+function PowerOn:try_power_on(node, switch)
     local state = self.nodes[node]
     state.attempts = state.attempts + 1
     local is_done, why = deadline(switch.timeout + 0.1, switch.switch_on, node, switch.timeout)
@@ -98,43 +98,40 @@ function PowerOn:attempt(node, switch)
         self:cancel(node)
         log(("%s is switched on again by %s"):format(node.name, switch.name))
     elseif state.attempts >= ATTEMPTS then
-        self:give_up(node, ("%d attempts to switch it on have failed: %s"):format(ATTEMPTS, why))
+        self:abandon_power_on(node, ("%d attempts to switch the node on have failed: %s"):format(ATTEMPTS, why))
     end
 end
 
-function PowerOn:maintain(node)
-    local record, state = self:record_of(node), self.nodes[node]
+function PowerOn:power_on_if_due(node)
+    local record, state = self:get_saved_state(node), self.nodes[node]
     local operation = self.list:start_record().host.operation_on(node)
     if node.running ~= nil and not operation then
         state.failure = nil
         if record.switch then
             self:cancel(node)
         end
-        self:check_boot(node)
+        self:recheck_start_at_boot(node)
     elseif record.switch and node.clear and not operation and not group.paused then
-        local obstacle = self:find_obstacle(record)
+        local obstacle = self:find_reason_to_stay_off(record)
         state.due = state.due or now() + OFF_TIME
         if obstacle then
-            self:give_up(node, obstacle)
+            self:abandon_power_on(node, obstacle)
         elseif now() >= state.due then
-            self:attempt(node, self.switches[record.switch])
+            self:try_power_on(node, self.switches[record.switch])
         end
     end
-    record = self:record_of(node)
+    record = self:get_saved_state(node)
     if state.failure or record.switch then
-        return not state.failure, state.failure or "to be switched on"
+        return not state.failure, state.failure or "the node will be switched on again"
     elseif record.autostart == nil then
-        return true, "it is not known yet what starts at boot"
+        return true, "it is not known yet whether a resource starts at boot"
     end
     return true, record.autostart and record.autostart .. " starts at boot, so a fence leaves the node off"
         or "nothing starts at boot"
 end
 
---- Let the switch's fences be followed by a power-on. All switches of a group share one PowerOn.
----@param list ResourceList
----@param switch PowerSwitch
----@return PowerOn
-function power_on.add(list, switch)
+--- Enables powering nodes on again after this power switch has fenced them. All switches of a group share one PowerOn.
+function power_on.enable_after_fence(list, switch)
     local self = list.power_on
     if not self then
         self = setmetatable({ list = list, switches = {}, keys = {}, count = 0, nodes = {} }, PowerOn)
@@ -142,7 +139,7 @@ function power_on.add(list, switch)
             self.nodes[node] = { attempts = 0 }
         end
         self.probe = probe.custom { every = 2, timeout = BOOT_TIMEOUT + 1, fall = 1, rise = 1, pure = true,
-            run = function(node) return self:maintain(node) end }
+            run = function(node) return self:power_on_if_due(node) end }
         list.power_on = self
     end
     self.count, self.probe.timeout = self.count + 1, math.max(self.probe.timeout, switch.timeout + 1)

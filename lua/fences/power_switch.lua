@@ -1,4 +1,4 @@
---- What all fences have in common that switch a node's power off: the level, its proof, and the check of preflight.
+--- Common code of the fences that power a node off. It has the fence level, its confirmation and its preflight check.
 
 local cross_platform = require "cross_platform"
 local fence_levels   = require "fence_levels"
@@ -12,61 +12,52 @@ local POLL_EVERY    = 0.5 -- seconds
 local LOGIN_TIMEOUT = 10  -- seconds
 local TIMEOUT_MIN, TIMEOUT_MAX = 2, 600
 
---- The attributes that each such <fence> has, for fence_levels.read_attributes.
----@param own table<string, string>  those of the kind
----@return table<string, string>
-function power_switch.attributes(own)
-    own.power_on = "boolean"
-    return own
-end
-
----@class PowerSwitch  each function may wait, and is cancelled after `seconds`
----@field name string     of the level, as the history shows it
----@field timeout number  seconds for the whole level
----@field is_on fun(node: Node, seconds: number): boolean?, string?  false only with proof; nil and why if not known
+---@class PowerSwitch  a driver for a node's power. Each function may wait, and is cancelled after `seconds`
+---@field name string     the name of this fencing method in the history
+---@field timeout number  seconds for powering off and confirming it
+---@field is_on fun(node: Node, seconds: number): boolean?, string?  false only if proven off; nil and why if unknown
 ---@field switch_off fun(node: Node, seconds: number): boolean?, string?
 ---@field switch_on fun(node: Node, seconds: number): boolean?, string?
----@field advice? string  what to do if preflight can't get the status
 
---- A switch that is a program on the controller. For the verb "status" it exits with 0 if the power is on, and with 3
---- if it is proven off.
+--- Returns a PowerSwitch that runs a program on the controller. For the verb "status" the program must exit with 0 if
+--- the power is on, and with 3 if it is proven off.
 ---@param name string
----@param timeout number
+---@param timeout number  seconds
 ---@param make_request fun(node: Node, verb: "status"|"off"|"on"): ExecRequest
 ---@return PowerSwitch
-function power_switch.by_program(name, timeout, make_request)
-    local function run(node, seconds, verb)
+function power_switch.from_program(name, timeout, make_request)
+    local function run_power_program(node, seconds, verb)
         local request = make_request(node, verb)
-        request.timeout, request.asks = seconds, verb == "status" and node.name .. ".power.on" or nil
+        request.timeout, request.query = seconds, verb == "status" and node.name .. ".power.on" or nil
         request.effect = verb ~= "status" and ("%s.power.%s"):format(node.name, verb) or nil
         local result = exec(request)
-        if result.ok or verb == "status" and cross_platform.is_no(result) then
+        if result.ok or verb == "status" and cross_platform.exit_code_means_no(result) then
             return result.ok
         end
-        return nil, remote.complaint(result)
+        return nil, remote.format_error(result)
     end
     return { name = name, timeout = timeout,
-        is_on = function(node, seconds) return run(node, seconds, "status") end,
-        switch_off = function(node, seconds) return run(node, seconds, "off") end,
-        switch_on = function(node, seconds) return run(node, seconds, "on") end }
+        is_on = function(node, seconds) return run_power_program(node, seconds, "status") end,
+        switch_off = function(node, seconds) return run_power_program(node, seconds, "off") end,
+        switch_on = function(node, seconds) return run_power_program(node, seconds, "on") end }
 end
 
-local function call(switch, verb, node, seconds)
+local function call_switch_with_timeout(switch, verb, node, seconds)
     local answer, detail = deadline(seconds + 0.1, switch[verb], node, seconds)
     return answer, detail or verb == "is_on" and answer ~= nil and (answer and "the power is on" or "the power is off")
         or "no detail"
 end
 
--- An order that has timed out may have worked, so a third of the time is kept for the status. After an order that has
--- failed there is nothing to wait for, and the next level gets its turn.
+-- Powers the node off, and polls until that is confirmed. A command that has timed out may have worked, so a third of
+-- the time is reserved for the status. After a failed command there is no polling, so that the next level runs sooner.
 local function switch_off(switch, node, ends)
-    local is_sent, why = call(switch, "switch_off", node, (ends - now()) * 2 / 3)
-    local is_on, detail = call(switch, "is_on", node, math.max(ends - now(), 0.1))
+    local is_sent, why = call_switch_with_timeout(switch, "switch_off", node, (ends - now()) * 2 / 3)
+    local is_on, detail = call_switch_with_timeout(switch, "is_on", node, math.max(ends - now(), 0.1))
     while is_on ~= false and is_sent and ends - now() > 2 * POLL_EVERY do
-        resource.note(detail)
+        resource.set_wait_reason(detail)
         sleep(POLL_EVERY)
-        local answer, text = call(switch, "is_on", node, math.max(ends - now(), 0.1))
-        if answer ~= nil then -- The first error is kept: the deadline may have cut a later status short.
+        local answer, text = call_switch_with_timeout(switch, "is_on", node, math.max(ends - now(), 0.1))
+        if answer ~= nil then -- Ignore a failed power query: the deadline may have cut it short.
             is_on, detail = answer, text
         end
     end
@@ -76,16 +67,16 @@ local function switch_off(switch, node, ends)
     return false, ("not proven off: %s%s"):format(is_sent and "" or why .. "; ", detail)
 end
 
-local function make_level(switch, restorer)
-    local function run(node)
+local function make_power_off_action(switch, restorer)
+    local function power_off_node(node)
         if node.is_controller then
             return false, "the controller would switch its own machine off, and nobody would start the service"
         end
         local ends = now() + switch.timeout
-        local was_on = call(switch, "is_on", node, switch.timeout / 3)
+        local was_on = call_switch_with_timeout(switch, "is_on", node, switch.timeout / 3)
         if was_on == false then
             return true, "the power is already off"
-        elseif restorer and was_on then -- Otherwise an administrator may have switched it off.
+        elseif restorer and was_on then -- Power on later only if it was on: an administrator may have turned it off.
             restorer:schedule(node, switch)
         end
         local is_off, why = switch_off(switch, node, ends)
@@ -95,49 +86,49 @@ local function make_level(switch, restorer)
         return is_off, why
     end
     local function is_off(node)
-        local is_on, detail = call(switch, "is_on", node, switch.timeout / 3)
+        local is_on, detail = call_switch_with_timeout(switch, "is_on", node, switch.timeout / 3)
         if is_on == nil then
             return nil, detail
         end
         return not is_on, detail
     end
-    return action { name = switch.name, effect = "power.off", deadline = switch.timeout + 1, run = run,
+    return action { name = switch.name, effect = "power.off", deadline = switch.timeout + 1, run = power_off_node,
         is_off = is_off }
 end
 
---- Does the machine answer a ping or a login? Then it is not off. Waits.
----@param node Node
----@return boolean
-function power_switch.answers(node)
+--- Returns true if the machine answers a ping or a login, which proves that it is on. Waits.
+function power_switch.is_reachable(node)
     return ping { host = node.address }.ok or not cross_platform.run(node, LOGIN_TIMEOUT, "exit 0", "exit 0").unknown
 end
 
-local function make_check(element, switch)
-    return check { name = "fence-" .. element.number, title = ("the fence %s knows the server"):format(switch.name),
+local function make_preflight_check(element, switch)
+    return check { name = "fence-" .. element.number, title = ("the fence %s reports "
+        .. "the server's power status"):format(switch.name),
         timeout = switch.timeout + 2 * LOGIN_TIMEOUT,
-        advice = switch.advice or ("check the <fence> at %s; see baton-fencing(7)"):format(element.where),
+        advice = ("check the <fence> at %s; see baton-fencing(7)"):format(element.where),
         run = function(node)
-            local is_on, detail = call(switch, "is_on", node, switch.timeout / 3)
+            local is_on, detail = call_switch_with_timeout(switch, "is_on", node, switch.timeout / 3)
             if is_on == nil then
                 return false, "can't get the power status: " .. detail
-            elseif not is_on and power_switch.answers(node) then
-                return false, "the fence reports the power off, but the server answers: it switches another machine"
+            elseif not is_on and power_switch.is_reachable(node) then
+                return false, "the fence reports the power off, but the server answers: the fence controls another "
+                    .. "machine"
             end
             return true, detail
         end }
 end
 
---- Make the fence. The kind has read its attributes, with those of `power_switch.attributes`.
----@param element FenceElement
+--- Creates a power fence. Raises an error unless the switch's timeout is 2 to 600 seconds.
+---@param element FenceElement  the <fence> XML element, whose boolean attribute power-on is already validated
 ---@param list ResourceList
 ---@param switch PowerSwitch
 ---@return Fence
 function power_switch.new(element, list, switch)
     if switch.timeout < TIMEOUT_MIN or switch.timeout > TIMEOUT_MAX then
-        fence_levels.fail(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
+        fence_levels.raise_error(element, "timeout must be %d to %d seconds", TIMEOUT_MIN, TIMEOUT_MAX)
     end
-    local restorer = element.attributes["power-on"] ~= "false" and power_on.add(list, switch) or nil
-    return { make_level(switch, restorer), checks = { make_check(element, switch) },
+    local restorer = element.attributes["power-on"] ~= "false" and power_on.enable_after_fence(list, switch) or nil
+    return { make_power_off_action(switch, restorer), checks = { make_preflight_check(element, switch) },
         probes = restorer and { power_on = restorer.probe }, warn_only = restorer and { "power_on" } }
 end
 

@@ -1,4 +1,5 @@
---- The commands for the watcher of a Linux node. watcher.lua describes them, and their output.
+--- Builds the requests for the self-fencing watcher of a Linux node. watcher.lua documents each function and its
+--- output.
 
 local remote   = require "remote"
 local shutdown = require "shutdown"
@@ -14,12 +15,12 @@ local REVOKE = script_file "watcher/revoke.sh"
 
 local WATCHDOG_MARGIN = 1 -- seconds from the watchdog's timeout to the reset
 
-local function directory(lease)
+local function lease_directory(lease)
     return ("%s/.baton-fence/%s/%s"):format(lease.share, group.name, lease.node)
 end
 
 function watcher_linux.arm(lease, grant)
-    return { command = remote.shell(ARM, group.name, directory(lease), grant, lease.seconds,
+    return { command = remote.shell(ARM, group.name, lease_directory(lease), grant, lease.seconds,
         lease.watchdog - WATCHDOG_MARGIN, shutdown.UNIT_PREFIX, lease.share, WATCH, TIMER) }
 end
 
@@ -28,19 +29,19 @@ function watcher_linux.renew(_, grant, stamp)
 end
 
 function watcher_linux.disarm(lease, grant)
-    return { command = remote.shell(DISARM, group.name, directory(lease), grant) }
+    return { command = remote.shell(DISARM, group.name, lease_directory(lease), grant) }
 end
 
 function watcher_linux.revoke(lease, attempt, grants)
-    return { command = remote.shell(REVOKE, "revoke", directory(lease), attempt, grants) }
+    return { command = remote.shell(REVOKE, "revoke", lease_directory(lease), attempt, grants) }
 end
 
 function watcher_linux.drill(lease, attempt, grants)
-    return { command = remote.shell(REVOKE, "drill", directory(lease), attempt, grants) }
+    return { command = remote.shell(REVOKE, "drill", lease_directory(lease), attempt, grants) }
 end
 
 function watcher_linux.confirm(lease, attempt, grants)
-    return { command = remote.shell(REVOKE, "confirm", directory(lease), attempt, grants) }
+    return { command = remote.shell(REVOKE, "confirm", lease_directory(lease), attempt, grants) }
 end
 
 return watcher_linux

@@ -1,7 +1,7 @@
---- The requests for the watcher of a Windows node. watcher.lua describes them, and their output.
---
--- This watcher is a scheduled task that kills the resources. It is weaker than that of Linux: nothing takes its place
--- if it dies, and it can't end what survives a kill.
+--- Builds the requests for the self-fencing watcher of a Windows node. watcher.lua documents each verb and its output.
+---
+--- This watcher is a scheduled task that kills the resources. It is weaker than the Linux one: no watchdog resets the
+--- node if the watcher dies, and it can't end a resource that survives a kill.
 
 local json       = require "json"
 local powershell = require "powershell"
@@ -17,36 +17,36 @@ local DISARM    = COMMON .. script_file "windows_watcher/disarm.ps1"
 local END_TRIAL = script_file "windows_watcher/end_trial.ps1"
 local REVOKE    = script_file "windows_watcher/revoke.ps1"
 
-local START_TIMEOUT, TRIAL_TIMEOUT = 12, 17 -- seconds for the task; less than those of the requests
-local NOT_AWAITED = "'stopped'" -- the status script of a resource that may run on two nodes
+local START_TIMEOUT, TRIAL_TIMEOUT = 12, 17 -- seconds for the scheduled task to start; below the request timeouts
+local NOT_AWAITED = "'stopped'" -- a dummy status script for a resource whose stop is not awaited
 
--- Windows accepts either separator.
-local function directory(lease)
+-- Returns the lease's directory on the share. Windows accepts "/" as a separator.
+local function lease_directory(lease)
     return ("%s/.baton-fence/%s/%s"):format(lease.share, group.name, lease.node)
 end
 
-local function is_trial(grant)
+local function is_preflight_test_lease(grant)
     return #tostring(grant) == 16
 end
 
-local function script_of(command)
-    local words = type(command) == "table" and not (command.secrets or command.env or command.input) and command.command
-    return words and words[2] == "-Command" and words[3] or nil
+local function get_powershell_script(command)
+    local args = type(command) == "table" and not (command.secrets or command.env or command.input) and command.command
+    return args and args[2] == "-Command" and args[3] or nil
 end
 
---- Format the resources for the watcher, in the order of a stop.
+--- Formats the commands with which the self-fencing watcher stops the resources, in stop order.
 ---@param resources Resource[]
----@return string? stop_list  JSON; nil if the node can't stop one of them by itself
+---@return string? stop_list  JSON; nil if the node can't stop a resource without the controller
 ---@return string? why
 function watcher_windows.format_stop_list(resources)
     local items = {}
     for _, early in ipairs { true, false } do
         for i = #resources, 1, -1 do
             local r = resources[i]
-            local stop, kill = script_of(r.stop), script_of(r.kill)
-            local status = r.exclusive == false and NOT_AWAITED or not r.parse and script_of(r.status)
+            local stop, kill = get_powershell_script(r.stop), get_powershell_script(r.kill)
+            local status = r.exclusive == false and NOT_AWAITED or not r.parse and get_powershell_script(r.status)
             if not (stop and kill and status) then
-                return nil, ("the watcher can't stop %s: make its stop, kill and status with powershell.request")
+                return nil, ("self-fencing can't stop %s: build its stop, kill and status with powershell.request")
                     :format(r.name)
             elseif (r.stops_first or false) == early then
                 items[#items + 1] = ('{"stop":%s,"kill":%s,"status":%s}')
@@ -57,15 +57,17 @@ function watcher_windows.format_stop_list(resources)
     return ('{"resources":[%s]}'):format(table.concat(items, ","))
 end
 
--- Only the start of a watcher logs in to the share, so one that runs gets a new grant while the file server is down.
+-- Only a starting watcher logs in to the share, so a running one can get a new lease while the file server is down.
+-- `stop_list` is a result of watcher_windows.format_stop_list.
 function watcher_windows.arm(lease, grant, stop_list)
-    local name = is_trial(grant) and group.name .. "+trial" or group.name
-    local start = powershell.request(ARM, name, grant, lease.share, directory(lease), lease.seconds, lease.watchdog,
-        is_trial(grant) and TRIAL_TIMEOUT or START_TIMEOUT, powershell.request(WATCH, name).command[3])
+    local name = is_preflight_test_lease(grant) and group.name .. "+trial" or group.name
+    local start = powershell.request(ARM, name, grant, lease.share, lease_directory(lease), lease.seconds,
+        lease.watchdog, is_preflight_test_lease(grant) and TRIAL_TIMEOUT or START_TIMEOUT,
+        powershell.request(WATCH, name).command[3])
     local update = powershell.request(UPDATE, name, grant)
     start.input = stop_list or watcher_windows.format_stop_list {}
     update.input = start.input
-    if is_trial(grant) then
+    if is_preflight_test_lease(grant) then
         return start
     end
     return update, start
@@ -76,18 +78,18 @@ function watcher_windows.renew(_, grant, stamp)
 end
 
 function watcher_windows.disarm(lease, grant)
-    if is_trial(grant) then
-        return powershell.request(END_TRIAL, directory(lease), grant)
+    if is_preflight_test_lease(grant) then
+        return powershell.request(END_TRIAL, lease_directory(lease), grant)
     end
     return powershell.request(DISARM, group.name, grant)
 end
 
 function watcher_windows.revoke(lease, attempt, grants)
-    return powershell.request(REVOKE, "revoke", directory(lease), attempt, grants)
+    return powershell.request(REVOKE, "revoke", lease_directory(lease), attempt, grants)
 end
 
 function watcher_windows.confirm(lease, attempt, grants)
-    return powershell.request(REVOKE, "confirm", directory(lease), attempt, grants)
+    return powershell.request(REVOKE, "confirm", lease_directory(lease), attempt, grants)
 end
 
 return watcher_windows

@@ -1,15 +1,26 @@
---- Copies of whole folders on a node, between its disk and the share: rsync on Linux, robocopy on Windows.
--- For `baton init` and `baton migrate`.
+--- Copies folders between a node's local disk and the share. It uses rsync on Linux, and robocopy on Windows.
+-- Used by `baton init` and `baton migrate`.
 --
--- A copy that was stopped goes on when it is made again. Nothing is deleted and nothing overwritten: what the
--- source had at the copy before and has no more, and what is replaced, is moved to .baton-replaced on the same
--- disk. What somebody else has on the target stays.
+-- An interrupted copy resumes when it is run again. Nothing is deleted or overwritten: files that were removed from the
+-- source since the previous copy, and files that are replaced, are moved to .baton-replaced on the same disk. Files on
+-- the target that did not come from the source are kept.
 --
--- Marks beside the data tell what both had last (.baton-files, .baton-count), and that the source is the
--- folder of the first copy and not the one below a mount that is gone (.baton-pair, on both sides).
+-- State files beside the data record the content of the previous copy (.baton-files, .baton-count). .baton-pair, on
+-- both sides, proves that the source is the folder of the first copy, and not an empty mount point.
+--
+-- Besides `run` and `remove_state_files`, each backend has these functions:
+--
+--   describe(node, copy)            describes the copy in one line, for a dry run
+--   is_unchanged(node, copy)        checks that the source has not changed since its final copy, the one with `last`;
+--                                   the detail is the first changed file
+--   measure_replaced_files(node, folder)
+--                                   returns the number and size of the files in .baton-replaced; "" if there are none;
+--                                   nil and why on an error
+--   remove_replaced_files(node, folder)
+--                                   removes the files in .baton-replaced
 
-local cross_platform           = require "cross_platform"
 local linux_copies   = require "linux_copies"
+local remote         = require "remote"
 local windows_copies = require "windows_copies"
 
 local copies = {}
@@ -17,45 +28,30 @@ local copies = {}
 ---@class Copy
 ---@field from string
 ---@field to string
----@field skip? string[]   names at the top of the source that are not copied, nor touched in `to`
----@field only? string[]   at the top of the source only folders, and files with these endings
----@field last? boolean    nobody writes the source any more: what changed since the first copy is compared by
----   its content, and then all of it by size, time, owner and mode, as far as the target keeps them (false: the
----   source is in use, and a file that can't be read now is left for a later copy)
----@field back? boolean    from the share to the server's own disk (false)
----@field timeout? number  seconds (a week)
+---@field skip? string[]   top-level names that are neither copied nor touched in `to`
+---@field only? string[]   at the top level, copy only folders and files with these extensions
+---@field last? boolean    the final copy, with no writer on the source: files changed since the first copy are compared
+---   by content, then all by size, time, owner and mode, as far as the target stores them. If false, the source is in
+---   use, and an unreadable file is left for a later copy
+---@field back? boolean    the copy goes from the share to the server's local disk (default false)
+---@field timeout number   seconds
 
----@class Copied
----@field changed boolean   something changed, or was in use, while it was copied
----@field aside? string     how many files were moved aside
----@field folder? string    the folder they were moved to
----@field files? string     after the last copy: how many files there are
----@field bytes? string     their total size
----@field compared? string  how many were compared by content
----@field others? string    how many files in `to` did not come from the source
+---@class CopyResult
+---@field changed boolean   a file changed or was in use during the copy
+---@field aside? string     the number of replaced files that were moved to .baton-replaced
+---@field folder? string    the folder to which replaced files were moved
+---@field files? string     the number of files, after the final copy
+---@field bytes? string     the total size of the files, after the final copy
+---@field others? string    the number of files in `to` that did not come from the source
 
-local WEEK = 7 * 86400 - 60
-
-local function of(node)
-    return cross_platform.is_windows(node) and windows_copies or linux_copies
+--- Returns the backend for the node's operating system.
+function copies.get_backend(node)
+    return remote.is_windows(node) and windows_copies or linux_copies
 end
 
---- What would be done, for a plan.
----@param node Node
----@param copy Copy
----@return string
-function copies.line(node, copy)
-    return of(node).line(node, copy)
-end
-
---- Make the copy. Waits, for as long as it takes.
----@param node Node
----@param copy Copy
----@return boolean? done
----@return string why
+--- Runs the copy, and waits until it ends or times out.
 function copies.run(node, copy)
-    copy.timeout = copy.timeout or WEEK
-    local done, copied = of(node).run(node, copy)
+    local done, copied = copies.get_backend(node).run(node, copy)
     if not done then
         return done, ("copy %s to %s: %s"):format(copy.from, copy.to, copied)
     end
@@ -65,47 +61,27 @@ function copies.run(node, copy)
         words[#words + 1] = ("%s replaced or deleted files are kept in %s"):format(copied.aside, copied.folder)
     end
     if (tonumber(copied.others) or 0) > 0 then
-        words[#words + 1] = ("%s other files were already there: check the Spool folder, or mail is sent twice")
+        words[#words + 1] = ("%s other files were already at the target: check the Spool folder, or mail is sent twice")
             :format(copied.others)
     end
     return true, table.concat(words, "; ")
 end
 
---- Has nothing changed in the source since the end of its last copy, the one with `last`? Waits.
+--- Removes the state files, so that the next copy is a first copy again. The list of copied files is kept.
 ---@param node Node
 ---@param copy Copy
----@return boolean? so
----@return string detail  what has changed
-function copies.is_unchanged(node, copy)
-    return of(node).is_unchanged(node, copy)
-end
-
---- Make the next copy a first copy again; the list of the last copy is kept. Waits.
----@param node Node
----@param copy Copy
----@param share string  must be signed; otherwise it is only the bare mount point, and nothing is done
+---@param share string  the share's path; without Baton's claim file it is an empty mount point, and nothing is done
 ---@return boolean? done
 ---@return string? why
-function copies.forget(node, copy, share)
-    return of(node).forget(node, copy, share)
-end
-
---- Remove what copies have moved aside in a folder. Waits.
----@param node Node
----@param folder string
----@return boolean? done
----@return string? why
-function copies.clean(node, folder)
-    return of(node).clean(node, folder)
-end
-
---- What copies have moved aside in a folder: nil and why; "": nothing. Waits.
----@param node Node
----@param folder string
----@return string? words
----@return string? why
-function copies.replaced(node, folder)
-    return of(node).replaced(node, folder)
+function copies.remove_state_on_both_sides(node, copy, share)
+    -- Reset the share's side first: after an interruption, a marker file left only on the source does no harm.
+    for _, folder in ipairs { copy.to, copy.from } do
+        local done, why = remote.to_outcome(copies.get_backend(node).remove_state_files(node, folder, share), folder)
+        if not done then
+            return done, why
+        end
+    end
+    return true, "the copied files are kept"
 end
 
 return copies

@@ -1,8 +1,8 @@
---- Changes files on nodes: small ones are written whole, large ones are rewritten in pieces.
+--- Changes files on nodes. Small files are written whole, and large ones are rewritten in pieces.
 --
--- What is written is written beside the file, synced, read back, and put in its place in one
--- step; before the first time the file is kept as FILE.before-baton, which `restore` puts back, and if it has
--- changed by the next time as FILE.before-baton-2. A file that was not there leaves FILE.not-before-baton.
+-- The new content is written to a temporary file, synced, verified, and renamed over the file. Before the first change
+-- the file is saved as FILE.before-baton, which `restore` puts back; a different later version is saved as
+-- FILE.before-baton-2. If the file did not exist, the marker FILE.not-before-baton is created.
 
 local files              = require "files"
 local linux_file_edits   = require "linux_file_edits"
@@ -11,72 +11,64 @@ local windows_file_edits = require "windows_file_edits"
 
 local file_edits = {}
 
-local MISSING = { [3] = true }
-
-local is_windows = remote.is_windows
-
-local function of(node)
-    return is_windows(node) and windows_file_edits or linux_file_edits
+local function get_backend(node)
+    return remote.is_windows(node) and windows_file_edits or linux_file_edits
 end
 
-local function why(node, path, result)
-    return ("%s: %s: %s"):format(node.name, path, remote.complaint(result))
-end
-
--- Write what `each` gives, piece by piece, until it gives nil; then `finish` says which sums the new
--- and the old file must have. false and why: the file is as it was. With `copied` no copy of it is kept.
-local function write(node, path, each, finish, copied)
-    local kind = of(node)
-    local result, new = kind.begin(node, path)
+-- Replaces a file by the pieces that `read_chunk` returns. `get_hashes` then returns the required hashes of the new and
+-- the old file. An error leaves the file unchanged. If `copied` is true, no backup is kept.
+local function write_file_in_chunks(node, path, read_chunk, get_hashes, copied)
+    local backend = get_backend(node)
+    local result, new = backend.create_temp_file(node, path)
     if not result.ok then
-        return false, why(node, path, result)
+        return false, files.format_error(node, path, result)
     end
-    local function give_up(reason)
-        kind.drop(node, new)
+    local function abort_write(reason)
+        backend.remove_file(node, new)
         return false, reason
     end
     while true do
-        local piece, failed = each()
+        local piece, failed = read_chunk()
         if failed then
-            return give_up(failed)
+            return abort_write(failed)
         elseif not piece then
             break
         end
-        result = #piece > 0 and kind.append(node, new, piece) or result
+        result = #piece > 0 and backend.append(node, new, piece) or result
         if not result.ok then
-            return give_up(why(node, path, result))
+            return abort_write(files.format_error(node, path, result))
         end
     end
-    local sums, failed = finish()
+    local sums, failed = get_hashes()
     if not sums then
-        return give_up(failed)
+        return abort_write(failed)
     end
-    result = kind.finish(node, path, new, sums.new, sums.old, copied)
+    result = backend.replace_file(node, path, new, sums.new, sums.old, copied)
     if not result.ok then
-        return give_up(why(node, path, result))
+        return abort_write(files.format_error(node, path, result))
     end
     return true
 end
 
---- Put `text`, which is XML or JSON, in the place of the file. Waits.
+--- Replaces the file by `text`, which must be XML or JSON. Waits for the node.
 ---@param node Node
 ---@param path string
 ---@param text string
----@param copied? boolean  the existing file is only a copy, and need not be kept
+---@param copied? boolean  the existing file is only a copy, and needs no backup
 ---@return boolean done
----@return string? why   the file is as it was
+---@return string? why  after an error the file is unchanged
 function file_edits.write(node, path, text, copied)
-    local made = rewriter { rules = {} } -- what is no such text is not written; and it knows its sum
-    local out, failed = made:feed(text)
+    local converter = rewriter { rules = {} } -- validates the text and computes its hash
+    local out, failed = converter:feed(text)
     local rest, counts
     if out then
-        rest, counts = made:finish()
+        rest, counts = converter:finish()
     end
     if not rest then
-        return false, ("%s: %s: the new content is not valid XML: %s"):format(node.name, path, failed or counts)
+        return false, ("%s: %s: the new content is not valid: %s"):format(node.name, path, failed or counts)
     end
-    local at, piece = 1, of(node).PIECE
-    return write(node, path, function()
+    local at, piece = 1, files.get_transfer_chunk_size(node)
+    return write_file_in_chunks(node, path, function()
         if at > #text then
             return nil
         end
@@ -87,62 +79,61 @@ function file_edits.write(node, path, text, copied)
     end, copied)
 end
 
---- The SHA-256 of a text that is XML or JSON, in hex.
----@param text string
----@return string?
-function file_edits.sum(text)
-    local made = rewriter { rules = {} }
+--- Returns the SHA-256 of an XML or JSON text, in hex; nil if the text is invalid.
+function file_edits.hash_text(text)
+    local converter = rewriter { rules = {} }
     local rest, counts = nil, nil
-    if made:feed(text) then
-        rest, counts = made:finish()
+    if converter:feed(text) then
+        rest, counts = converter:finish()
     end
     return rest and counts.sha256_in
 end
 
--- The pieces of a file through a rewriter: what it gives, then nil; nil and why.
-local function pieces(node, path, rules)
-    local made = rewriter { rules = rules, drives = is_windows(node) and "windows" or "linux" }
+-- Streams a file through a rewriter. Returns two functions: one returns the next rewritten piece (nil at the end; nil
+-- and the reason on an error), and the other returns the counts afterwards.
+local function open_path_rewriter(node, path, rules)
+    local converter = rewriter { rules = rules, drives = remote.is_windows(node) and "windows" or "linux" }
     local at, size, counts = 0, nil, nil
 
-    local function read()
-        local piece, said = files.read_piece(node, path, at)
+    local function rewrite_next_file_chunk()
+        local piece, value = files.read_piece(node, path, at)
         if not piece then
-            return nil, said
+            return nil, value
         end
-        at, size = at + #piece, said
-        local out, failed = made:feed(piece)
+        at, size = at + #piece, value
+        local out, failed = converter:feed(piece)
         return out, failed and ("%s: %s: %s"):format(node.name, path, failed)
     end
 
-    local function finish()
-        local rest, said = made:finish()
+    local function flush_rewriter()
+        local rest, value = converter:finish()
         if not rest then
-            return nil, ("%s: %s: %s"):format(node.name, path, said)
+            return nil, ("%s: %s: %s"):format(node.name, path, value)
         end
-        counts = said
+        counts = value
         return rest
     end
 
-    local function each()
+    local function read_chunk()
         if not size or at < size then
-            return read()
+            return rewrite_next_file_chunk()
         elseif not counts then
-            return finish()
+            return flush_rewriter()
         end
     end
-    return each, function() return counts end
+    return read_chunk, function() return counts end
 end
 
---- How many path prefixes `transform` would rewrite; nil and why if it could not. Waits.
+--- Counts the path prefixes that `rewrite_paths` would replace, without changing the file. Waits for the node.
 ---@param node Node
 ---@param path string
 ---@param rules { from: string, to: string }[]
----@return Rewritten? counts
+---@return Rewritten? counts  nil on an error
 ---@return string? why
-function file_edits.would_transform(node, path, rules)
-    local each, counts = pieces(node, path, rules)
+function file_edits.preview_rewrite(node, path, rules)
+    local read_chunk, counts = open_path_rewriter(node, path, rules)
     while true do
-        local piece, failed = each()
+        local piece, failed = read_chunk()
         if failed then
             return nil, failed
         elseif not piece then
@@ -151,64 +142,52 @@ function file_edits.would_transform(node, path, rules)
     end
 end
 
---- Rewrite path prefixes in an XML or JSON file; all else stays byte for byte. The original is kept.
---- nil and why: the file is as it was. If nothing is to be rewritten the file is not touched. Waits.
+--- Rewrites path prefixes in an XML or JSON file, and keeps all other bytes. The original is saved. The file is
+--- unchanged after an error, or if no path matches. Waits for the node.
 ---@param node Node
 ---@param path string
 ---@param rules { from: string, to: string }[]
----@param copied? boolean  as in `write`
----@return Rewritten? counts
+---@param copied? boolean  the existing file is only a copy, and needs no backup
+---@return Rewritten? counts  nil on an error
 ---@return string? why
-function file_edits.transform(node, path, rules, copied)
-    local each, counts = pieces(node, path, rules)
-    local done, failed = write(node, path, each, function()
-        local said = counts()
-        if said.replaced == 0 then
+function file_edits.rewrite_paths(node, path, rules, copied)
+    local read_chunk, counts = open_path_rewriter(node, path, rules)
+    local done, failed = write_file_in_chunks(node, path, read_chunk, function()
+        local value = counts()
+        if value.replaced == 0 then
             return nil, "nothing to rewrite"
         end
-        return { new = said.sha256_out, old = said.sha256_in }
+        return { new = value.sha256_out, old = value.sha256_in }
     end, copied)
-    local said = counts()
-    if done or said and said.replaced == 0 then
-        return said
+    local value = counts()
+    if done or value and value.replaced == 0 then
+        return value
     end
     return nil, failed
 end
 
---- Make the current file the original, which `restore` would put back after the next change; the previous
---- original stays as FILE.before-baton-N. Waits.
----@param node Node
----@param path string
----@return boolean done
----@return string? why
-function file_edits.settle(node, path)
-    local result = of(node).settle(node, path)
-    return result.ok, not result.ok and why(node, path, result) or nil
+--- Renames the backup to FILE.before-baton-N, so that the current file becomes the version that `restore` puts back
+--- after the next change. Waits for the node.
+function file_edits.archive_backup(node, path)
+    local result = get_backend(node).archive_backup(node, path)
+    return result.ok, not result.ok and files.format_error(node, path, result) or nil
 end
 
---- Remove FILE.before-baton: it came along when a folder was copied. Waits.
----@param node Node
----@param path string
----@return boolean done
----@return string? why
-function file_edits.forget(node, path)
-    local result = of(node).drop(node, path .. ".before-baton")
-    return result.ok, not result.ok and why(node, path, result) or nil
+--- Removes FILE.before-baton, which a copy of its folder has brought along. Waits for the node.
+function file_edits.remove_backup(node, path)
+    local result = get_backend(node).remove_file(node, path .. ".before-baton")
+    return result.ok, not result.ok and files.format_error(node, path, result) or nil
 end
 
---- Put the original back, or take away what was not there before; fine if neither is known. Waits.
----@param node Node
----@param path string
----@return boolean done
----@return string? why
+--- Restores the backup of a file, or removes a file that did not exist before. Succeeds if the file was never changed.
 function file_edits.restore(node, path)
-    local result = of(node).restore(node, path)
+    local result = get_backend(node).restore(node, path)
     if result.ok then
-        return true, "the original is back"
-    elseif result.failed and MISSING[result.code] then
-        return true, "it was not changed"
+        return true, "the original file is restored"
+    elseif result.failed and result.code == 3 then
+        return true, "the file was not changed"
     end
-    return false, why(node, path, result)
+    return false, files.format_error(node, path, result)
 end
 
 return file_edits

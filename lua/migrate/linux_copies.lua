@@ -1,31 +1,31 @@
---- The Linux half of copies.lua: rsync, of exactly the files that `find` has listed.
+--- The Linux backend of copies.lua. It runs rsync on exactly the files that `find` has listed.
 --
--- The list tells afterwards what is ours on the target. What is no longer in the source goes from there, and
--- what somebody else has there stays. What goes, or is replaced, is moved to .baton-replaced/DATE.
+-- The list later identifies the files on the target that came from the source. Of those, the ones that were removed
+-- from the source or are replaced are moved to .baton-replaced/DATE. All other files on the target are kept.
 --
--- Nothing is done as root in a folder of the mail service's: where all files are its own, and all folders on the
--- target, it copies them itself.
+-- Root should not work in folders of the mail service's user: if that user owns all source files and all folders on the
+-- target, the copy runs as that user.
 
 local remote        = require "remote"
 local shared_folder = require "shared_folder"
 
 local linux_copies = {}
 
-local KEPT = 65536
+local OUTPUT_MAX = 65536
 
 local STATE = script_file "linux_copies/state.sh" .. "\n"
 local AS_OWNER = STATE .. script_file "linux_copies/as_owner.sh"
 local COPY = STATE .. script_file "linux_copies/copy.sh"
 
-local function pattern(name)
+local function escape_find_pattern(name)
     return "./" .. name:gsub("[%[%]%*%?\\]", "\\%0")
 end
 
--- What `find` leaves out.
-local function filters(copy)
+-- Returns the arguments of `find` that exclude the files that are not copied.
+local function make_find_filters(copy)
     local words = {}
     for _, name in ipairs(copy.skip or {}) do
-        table.move({ "-path", pattern(name), "-prune", "-o" }, 1, 4, #words + 1, words)
+        table.move({ "-path", escape_find_pattern(name), "-prune", "-o" }, 1, 4, #words + 1, words)
     end
     if copy.only then
         table.move({ "!", "-path", "./*/*", "-type", "f" }, 1, 5, #words + 1, words)
@@ -37,18 +37,19 @@ local function filters(copy)
     return words
 end
 
--- The first thing that went wrong; rsync's last line says only that something did.
-local function first_complaint(result)
+-- Returns rsync's first error. Its last line is only a summary.
+local function find_first_error(result)
     local line = ("\n" .. (result.err or "")):match "\nrsync: ([^\r\n]+)"
     if line and line:find "Permission denied" then
-        line = line .. "; is a folder there read-only for its owner? Then on both sides: chmod u+w FOLDER"
+        line = line .. "; if a folder is read-only for its owner, run on both sides: chmod u+w FOLDER"
     end
-    return line and not result.unknown and line or remote.complaint(result)
+    return line and not result.unknown and line or remote.format_error(result)
 end
 
--- Where a file became shorter while it was read, rsync reads it once more, but says 23 all the same.
-local function only_changed(result)
-    if result.cut or not result.failed or result.code ~= 23 then
+-- Returns true if rsync has failed only because files shrank or vanished while they were read. It reads a shrunken file
+-- again, but still exits with 23.
+local function failed_only_by_source_change(result)
+    if result.truncated or not result.failed or result.code ~= 23 then
         return false
     end
     local shorter = false
@@ -64,98 +65,64 @@ local function only_changed(result)
     return shorter
 end
 
----@param node Node
----@param copy Copy
----@return string
-function linux_copies.line(node, copy)
+function linux_copies.describe(node, copy)
     return ("%s: rsync %s/ %s/"):format(node.name, copy.from:gsub("/+$", ""), copy.to:gsub("/+$", ""))
 end
 
----@param node Node
----@param copy Copy
----@return boolean? done
----@return string|Copied result
 function linux_copies.run(node, copy)
     local from, to = copy.from:gsub("/+$", ""), copy.to:gsub("/+$", "")
     local result = node:exec {
         command = remote.shell(AS_OWNER, COPY, from, to, copy.back and from or to,
             from .. (copy.back and "/.baton-proof" or "/.baton-pair"), copy.last and "last" or "live",
-            table.unpack(filters(copy))),
-        progress = "rsync", timeout = copy.timeout, output_max = KEPT,
+            table.unpack(make_find_filters(copy))),
+        progress = "rsync", timeout = copy.timeout, output_max = OUTPUT_MAX,
     }
-    if copy.last or not only_changed(result) then
-        if not result.ok then
-            return remote.done(result, ""), first_complaint(result)
-        end
+    if not result.ok and (copy.last or not failed_only_by_source_change(result)) then
+        return remote.to_outcome(result, ""), find_first_error(result)
     end
     local copied = { changed = not result.ok }
     copied.aside, copied.folder = result.err:match "@aside (%d+) ([^\n]+)"
-    copied.files, copied.bytes, copied.compared, copied.others = result.err:match "@proof (%d+) (%d+) (%d+) (%d+)"
+    copied.files, copied.bytes, copied.others = result.err:match "@proof (%d+) (%d+) %d+ (%d+)"
     return true, copied
 end
 
 local CHANGED = script_file "linux_copies/changed.sh"
 
----@param node Node
----@param copy Copy
----@return boolean?
----@return string detail
 function linux_copies.is_unchanged(node, copy)
-    local command = remote.shell_at(CHANGED, copy.from, copy.back and copy.from or copy.to,
-        table.unpack(filters(copy)))
+    local command = remote.shell_as_owner(CHANGED, copy.from, copy.back and copy.from or copy.to,
+        table.unpack(make_find_filters(copy)))
     local result = node:exec { command = command, timeout = 600 }
-    return remote.answer(result, { [3] = true },
-        { yes = "nothing is new there", no = result.out:match "[^\n]+" or "all" })
+    return remote.to_yes_no(result, { [3] = true },
+        { yes = "nothing has changed", no = result.out:match "[^\n]+" or "all" })
 end
 
--- In that order: where the share is unmounted between the two lines, its marks are gone all the same.
-local FORGET = [[
+-- Removes a folder's copy state files. The cd comes first, so that this works even if the share is then unmounted.
+local RESET_STATE = [[
 cd -- "$1" 2>/dev/null; gone=$?
 [ -e "$2" ] || { echo "$2 is gone. Is the share mounted?" >&2; exit 1; }
 [ $gone != 0 ] || exec rm -f .baton-pair .baton-count .baton-proof .baton-copied .baton-disks]]
 
---- Remove the marks: the next copy is a first copy, but the list of the last copy is kept.
----@param node Node
----@param copy Copy
----@param share string
----@return boolean? done
----@return string? why
-function linux_copies.forget(node, copy, share)
-    local sign = share .. "/" .. shared_folder.SIGN
-    for _, folder in ipairs { copy.to, copy.from } do -- the share first: the source's mark alone begins anew
-        local result = node:exec { command = remote.shell_at(FORGET, folder, sign), timeout = 60 }
-        local done, why = remote.done(result, folder)
-        if not done then
-            return done, why
-        end
-    end
-    return true, "what was copied stays"
+function linux_copies.remove_state_files(node, folder, share)
+    local claim_file = share .. "/" .. shared_folder.CLAIM_FILE
+    return node:exec { command = remote.shell_as_owner(RESET_STATE, folder, claim_file), timeout = 60 }
 end
 
 local REPLACED = [[
 cd -- "$1/.baton-replaced" 2>/dev/null || exit 3
 echo "$(find . ! -type d -print0 | tr -dc '\0' | wc -c) files, $(du -sh . | cut -f1)"]]
 
----@param node Node
----@param folder string
----@return string? words
----@return string? why
-function linux_copies.replaced(node, folder)
+function linux_copies.measure_replaced_files(node, folder)
     local result = node:exec { command = remote.shell(REPLACED, folder), timeout = 600 }
     if result.failed and result.code == 3 then
         return ""
     end
-    return result.ok and result.out:match "[^\n]+" or nil, remote.complaint(result)
+    return result.ok and result.out:match "[^\n]+" or nil, remote.format_error(result)
 end
 
----@param node Node
----@param folder string
----@return boolean? done
----@return string? why
-function linux_copies.clean(node, folder)
+function linux_copies.remove_replaced_files(node, folder)
     local result = node:exec { command = remote.shell('exec rm -rf --one-file-system -- "$1/.baton-replaced"', folder),
         timeout = 86400 }
-    return remote.done(result, "remove " .. folder .. "/.baton-replaced")
+    return remote.to_outcome(result, "remove " .. folder .. "/.baton-replaced")
 end
 
 return linux_copies

@@ -1,4 +1,4 @@
---- Steps of a set-up that any service has: its resources are stopped and started on nodes, and people do things.
+--- Generic steps for `baton init` and `baton migrate`. They stop and start resources, or are manual.
 
 local resource = require "resource"
 
@@ -8,8 +8,8 @@ local setup = {}
 
 local WANTED = { start = "running", stop = "stopped" }
 
--- Is the resource as `verb` ("start" or "stop") leaves it? nil and why if that can't be seen.
-local function is_done(r, verb, node)
+-- Returns true if the resource is in the state that `verb` ("start" or "stop") leads to; nil if its state is unknown.
+local function is_in_target_state(r, verb, node)
     local state, detail = resource.status(r, node)
     if state == nil or state == "unknown" then
         return nil, "can't say: " .. detail
@@ -17,10 +17,10 @@ local function is_done(r, verb, node)
     return state == WANTED[verb], ("%s is %s: %s"):format(r.name, state, detail)
 end
 
--- Starts or stops a resource unless that is done, and waits for the result. Unlike a move, a set-up also waits for
--- the stop of a resource that is not exclusive, because its files are copied next.
-local function act(r, verb, node)
-    local done, why = is_done(r, verb, node)
+-- Starts or stops a resource unless it is in that state already, and waits for the result. Unlike a move, a set-up also
+-- waits for the stop of a non-exclusive resource, because its files are copied next.
+local function start_or_stop_resource(r, verb, node)
+    local done, why = is_in_target_state(r, verb, node)
     if done then
         return true, why
     end
@@ -32,7 +32,7 @@ local function act(r, verb, node)
         return done, why
     end
     while true do
-        done, why = is_done(r, verb, node)
+        done, why = is_in_target_state(r, verb, node)
         if done then
             return true, why
         elseif now() > ends then
@@ -42,10 +42,23 @@ local function act(r, verb, node)
     end
 end
 
---- The resources in the order in which they are stopped.
----@param resources Resource[]  in the order in which they are started
+-- Starts or stops the resources in order, until one fails. With the set `only`, all other resources are skipped.
+local function start_or_stop_all(resources, verb, node, only)
+    for _, r in ipairs(resources) do
+        if not only or only[r] then
+            local done, why = start_or_stop_resource(r, verb, node)
+            if not done then
+                return done, why
+            end
+        end
+    end
+    return true
+end
+
+--- Returns the resources in stop order.
+---@param resources Resource[]  in start order
 ---@return Resource[]
-function setup.stop_order(resources)
+function setup.sort_into_stop_order(resources)
     local list = {}
     for _, first in ipairs { true, false } do
         for i = #resources, 1, -1 do
@@ -55,13 +68,13 @@ function setup.stop_order(resources)
     return list
 end
 
--- The parts that are not as `which` ("start" or "stop") wants them; nil and why where one can't be seen.
-local function others(parts, which, node)
+-- Returns the indexes of the resources that still need `verb` ("start" or "stop"); nil if a state is unknown.
+local function list_resources_to_start_or_stop(resources, verb, node)
     local left = {}
-    for i, part in ipairs(parts) do
-        local there, why = is_done(part, which, node)
+    for i, r in ipairs(resources) do
+        local there, why = is_in_target_state(r, verb, node)
         if there == nil then
-            return nil, ("%s: %s %s: %s"):format(node.name, which, part.name, why)
+            return nil, ("%s: %s %s: %s"):format(node.name, verb, r.name, why)
         elseif not there then
             left[#left + 1] = i
         end
@@ -69,43 +82,41 @@ local function others(parts, which, node)
     return left
 end
 
-local function are_so(parts, which, node, words)
-    local left, why = others(parts, which, node)
+local function check_all_started_or_stopped(resources, verb, node, words)
+    local left, why = list_resources_to_start_or_stop(resources, verb, node)
     if not left then
         return nil, why
     end
-    return #left == 0, #left == 0 and words or ("%d of %d left"):format(#left, #parts)
+    return #left == 0, #left == 0 and words or ("%d of %d resources left"):format(#left, #resources)
 end
 
--- What would be done. All of it where nothing seems to be left: then an earlier step changes that.
-local function lines_of(parts, which, node)
-    local left, why = others(parts, which, node)
+-- Describes the pending starts or stops for a dry run. If none is pending, lists all: an earlier step will change them.
+local function describe_planned_starts_or_stops(resources, verb, node)
+    local left, why = list_resources_to_start_or_stop(resources, verb, node)
     if not left then
         error(why, 0)
     end
     local lines = {}
-    for i, part in ipairs(#left > 0 and left or parts) do
-        local one = #left > 0 and parts[part] or part
-        lines[i] = ("%s: %s %s"):format(node.name, which, one.name)
+    for i, r in ipairs(#left > 0 and left or resources) do
+        local one = #left > 0 and resources[r] or r
+        lines[i] = ("%s: %s %s"):format(node.name, verb, one.name)
     end
     return lines
 end
 
--- Does another node serve, with all that belongs to it? What is left of the service elsewhere is stopped.
-local function another_serves(spec, node)
+-- Returns true if another node runs all resources. Stops the resources on each other node that runs only some.
+local function find_serving_or_stop_other_nodes(spec, node)
     for _, other in ipairs(group.nodes) do
         if other.name ~= node.name then
-            local left, why = others(spec.start, "start", other)
+            local left, why = list_resources_to_start_or_stop(spec.start, "start", other)
             if not left then
                 return nil, why
             elseif #left == 0 then
                 return true, other.name .. " serves"
             end
-            for _, part in ipairs(spec.stop) do
-                local done, failed = act(part, "stop", other)
-                if not done then
-                    return nil, failed
-                end
+            local done, failed = start_or_stop_all(spec.stop, "stop", other)
+            if not done then
+                return nil, failed
             end
         end
     end
@@ -114,30 +125,30 @@ end
 
 -- ---- Steps --------------------------------------------------------------------------------------
 
----@class PartsSpec
+---@class ServiceStepSpec
 ---@field name string
 ---@field title string
----@field on? string        stopped: where
----@field node? Node        started: where
----@field start Resource[]   in the order in which they are started
----@field stop Resource[]    in the order in which they are stopped
----@field deadline number   seconds, for all of them
----@field unless? fun(node: Node): boolean, string  if this is true nothing is done
----@field after? string      an earlier step that changes what is looked at
----@field undo_until? string stopped: if the run ends before that later step is done, it is started again
----@field stays? fun(): string?  why the service must not be started now
----@field unbroken? boolean  as in Step
----@field back? Node        started: the node that serves again if the start fails
+---@field on? string  the nodes on which a stop step runs, as in StepSpec
+---@field node? Node  the node on which a start step starts the service
+---@field start Resource[]   in start order
+---@field stop Resource[]    in stop order
+---@field deadline number   timeout in seconds for the whole step
+---@field unless? fun(node: Node): boolean, string  the step is skipped if this returns true
+---@field after? string  the name of an earlier step that affects this step's `status`
+---@field undo_until? string  a later step: if the set-up ends before it is done, the stopped service is restarted
+---@field start_veto? fun(): string?  returns a reason if the service must not be started now
+---@field uninterruptible? boolean  as in StepSpec
+---@field back? Node        start step: the node on which the service is restarted if a second attempt fails
 
---- Stop all parts on a node. `--undo` starts again what ran.
----@param spec PartsSpec
+--- Returns a step that stops all resources on a node. `--undo` restarts those that were running.
+---@param spec ServiceStepSpec
 ---@return Step
-function setup.stopped(spec)
-    local parts = spec.stop
+function setup.make_stop_step(spec)
+    local resources = spec.stop
     return step {
         name = spec.name, title = spec.title, on = spec.on, deadline = spec.deadline, after = spec.after,
-        undo_until = spec.undo_until, unbroken = spec.unbroken,
-        -- What runs is written down before it is stopped, with what ran before a first try.
+        undo_until = spec.undo_until, uninterruptible = spec.uninterruptible,
+        -- The step's saved state lists the resources that ran before this stop, or before an earlier attempt.
         status = function(node, before)
             if spec.unless then
                 local yes, why = spec.unless(node)
@@ -145,152 +156,122 @@ function setup.stopped(spec)
                     return yes, why
                 end
             end
-            local ran, why = others(parts, "stop", node)
+            local ran, why = list_resources_to_start_or_stop(resources, "stop", node)
             if not ran then
                 return nil, why
             end
             local memo = table.concat(ran, ",") .. (before and "," .. before or "") .. " begun"
-            return #ran == 0, #ran == 0 and "all of it is stopped" or ("%d of %d left"):format(#ran, #parts), memo
+            return #ran == 0, #ran == 0 and "all resources are stopped"
+                or ("%d of %d resources left"):format(#ran, #resources), memo
         end,
         plan = function(node)
-            return lines_of(parts, "stop", node)
+            return describe_planned_starts_or_stops(resources, "stop", node)
         end,
         run = function(node, ran)
             ran = ran and ran:gsub(" begun", "")
-            for _, part in ipairs(parts) do
-                local done, failed = act(part, "stop", node)
-                if not done then
-                    return done, failed, ran
-                end
-            end
-            return true, "stopped", ran
+            local done, failed = start_or_stop_all(resources, "stop", node)
+            return done, done and "stopped" or failed, ran
         end,
         undo = function(node, memo)
-            local stopped, stays = {}, spec.stays and spec.stays()
-            if stays then
-                return true, stays
+            local stopped, start_veto = {}, spec.start_veto and spec.start_veto()
+            if start_veto then
+                return true, start_veto
             end
             for i in (memo or ""):gmatch "%d+" do
-                stopped[parts[tonumber(i)]] = true
+                stopped[resources[tonumber(i)]] = true
             end
             if (memo or ""):find "%d" then
-                local served, by = another_serves(spec, node)
+                local served, by = find_serving_or_stop_other_nodes(spec, node)
                 if served ~= false then
                     return served, by
                 end
             end
-            -- A stop that was broken off may still be under way: it would end what is started now.
-            for _, part in ipairs((memo or ""):find "begun" and parts or {}) do
-                local done, why = true, nil
-                if stopped[part] then
-                    done, why = act(part, "stop", node)
-                end
-                if not done then
-                    return done, why
-                end
+            -- An interrupted stop may still be in progress, and would stop the resources that are started now.
+            local done, why = start_or_stop_all((memo or ""):find "begun" and resources or {}, "stop", node, stopped)
+            if done then
+                done, why = start_or_stop_all(spec.start, "start", node, stopped)
             end
-            for _, part in ipairs(spec.start) do
-                local done, why = true, nil
-                if stopped[part] then
-                    done, why = act(part, "start", node)
-                end
-                if not done then
-                    return done, why
-                end
+            if not done then
+                return done, why
             end
-            return true, (memo or ""):find "%d" and "it runs again" or "it did not run before"
+            return true, (memo or ""):find "%d" and "the service runs again" or "the service was not running before"
         end,
     }
 end
 
---- Is the service stopped on all nodes except `node`? Two must never serve, whatever the steps are. Waits.
----@param parts Resource[]
----@param node? Node  that may serve
----@return boolean? out
+--- Checks that the service is stopped on all nodes except `node`, so that no step causes a split brain.
+---@param resources Resource[]
+---@param node? Node  the node that may run the service
+---@return boolean? is_stopped
 ---@return string? why
-function setup.all_out(parts, node)
+function setup.is_stopped_elsewhere(resources, node)
     for _, other in ipairs(group.nodes) do
         if not node or other.name ~= node.name then
-            local left, why = others(parts, "stop", other)
+            local left, why = list_resources_to_start_or_stop(resources, "stop", other)
             if not left then
                 return nil, why
             elseif #left > 0 then
-                return false, ("%s still has to: stop %s"):format(other.name, parts[left[1]].name)
+                return false, ("%s has not stopped %s"):format(other.name, resources[left[1]].name)
             end
         end
     end
     return true
 end
 
---- Stop all parts on all nodes, whoever started them; stop none if a node can't be checked. Waits.
----@param parts Resource[]
----@return boolean? done
----@return string? why
-function setup.stop_everywhere(parts)
+--- Stops all resources on all nodes. Stops nothing if the state of any node is unknown.
+function setup.stop_everywhere(resources)
     for _, node in ipairs(group.nodes) do
-        local left, why = others(parts, "stop", node)
+        local left, why = list_resources_to_start_or_stop(resources, "stop", node)
         if not left then
             return nil, why
         end
     end
     for _, node in ipairs(group.nodes) do
-        for _, part in ipairs(parts) do
-            local done, why = act(part, "stop", node)
-            if not done then
-                return done, ("%s: %s"):format(node.name, why)
-            end
-        end
-    end
-    return true
-end
-
---- Start all parts on a node. Waits.
----@param parts Resource[]
----@param node Node
----@return boolean? done
----@return string? why
-function setup.start_all(parts, node)
-    for _, part in ipairs(parts) do
-        local done, why = act(part, "start", node)
+        local done, why = start_or_stop_all(resources, "stop", node)
         if not done then
-            return done, why
+            return done, ("%s: %s"):format(node.name, why)
         end
     end
     return true
 end
 
--- A second try: by now the service is back where it was, and has to leave that for a while.
+--- Starts all resources on a node, and waits until they run.
+function setup.start_all(resources, node)
+    return start_or_stop_all(resources, "start", node)
+end
+
+-- A start step's saved state after a failure. The service then runs on its old node, where a retry must stop it.
 local TRIED = "tried"
 
---- Start all parts on one node, if no part runs on any other.
----@param spec PartsSpec
+--- Returns a step that starts all resources on one node, if none runs on any other node.
+---@param spec ServiceStepSpec
 ---@return Step
-function setup.started(spec)
+function setup.make_start_step(spec)
     local node = spec.node
-    local function begin(again)
-        local stays = spec.stays and spec.stays()
-        if stays then
-            return false, stays
+    local function start_service(again)
+        local start_veto = spec.start_veto and spec.start_veto()
+        if start_veto then
+            return false, start_veto
         end
-        local out, why = setup.all_out(spec.stop, node)
-        if out == false and again then
-            out, why = setup.stop_everywhere(spec.stop)
+        local is_stopped, why = setup.is_stopped_elsewhere(spec.stop, node)
+        if is_stopped == false and again then
+            is_stopped, why = setup.stop_everywhere(spec.stop)
         end
-        if not out then
-            return out, why
+        if not is_stopped then
+            return is_stopped, why
         end
         local done, failed = setup.start_all(spec.start, node)
         if done then
-            out, why = setup.all_out(spec.stop, node)
+            is_stopped, why = setup.is_stopped_elsewhere(spec.stop, node)
         end
-        if out == false then -- somebody has started it there meanwhile
-            for _, part in ipairs(spec.stop) do
-                act(part, "stop", node)
+        if is_stopped == false then -- the service was started on another node in the meantime
+            for _, r in ipairs(spec.stop) do
+                start_or_stop_resource(r, "stop", node)
             end
-            return out, why
+            return is_stopped, why
         elseif not done and again then
-            for _, part in ipairs(spec.stop) do
-                act(part, "stop", node)
+            for _, r in ipairs(spec.stop) do
+                start_or_stop_resource(r, "stop", node)
             end
             setup.start_all(spec.start, spec.back)
         end
@@ -298,7 +279,7 @@ function setup.started(spec)
     end
     return step {
         name = spec.name, title = spec.title, deadline = spec.deadline, after = spec.after,
-        unbroken = spec.unbroken,
+        uninterruptible = spec.uninterruptible,
         status = function(_, memo)
             if spec.unless and memo ~= TRIED then
                 local yes, why = spec.unless(node)
@@ -306,24 +287,24 @@ function setup.started(spec)
                     return yes, why
                 end
             end
-            return are_so(spec.start, "start", node, node.name .. " serves")
+            return check_all_started_or_stopped(spec.start, "start", node, node.name .. " serves")
         end,
         plan = function()
-            return lines_of(spec.start, "start", node)
+            return describe_planned_starts_or_stops(spec.start, "start", node)
         end,
         run = function(_, memo)
-            local done, why = begin(spec.back and memo == TRIED)
+            local done, why = start_service(spec.back and memo == TRIED)
             return done, why, not done and spec.back and TRIED or nil
         end,
     }
 end
 
---- Something that a person does.
----@param spec { name: string, title: string, human: string, after?: string, look?: fun(): boolean?, string? }
+--- Returns a step that the administrator performs by hand. `status` verifies it.
+---@param spec { name: string, title: string, instructions: string, after?: string, status?: fun(): boolean?, string? }
 ---@return Step
-function setup.by_hand(spec)
-    return step { name = spec.name, title = spec.title, human = spec.human, after = spec.after, status = spec.status,
-        deadline = 120 }
+function setup.make_manual_step(spec)
+    return step { name = spec.name, title = spec.title, instructions = spec.instructions, after = spec.after,
+        status = spec.status, deadline = 120 }
 end
 
 return setup

@@ -1,42 +1,44 @@
---- Folders on a share while data are brought there: made, marked, put aside. For steps of a set-up.
+--- Creates, inspects and claims the folders on the share during `baton init` and `baton migrate`.
 --
--- .baton-share on the share, which no copy touches, says who brings data there, and since when. So nobody else
--- does at the same time, from another monitor; and the empty folder below a mount that is gone has none.
+-- The claim file .baton-share, which no copy touches, records who is migrating data to the share, and since when. It
+-- keeps another controller from doing so at the same time, and its absence reveals an empty mount point.
 
-local cross_platform       = require "cross_platform"
-local powershell = require "powershell"
-local remote     = require "remote"
+local cross_platform = require "cross_platform"
+local powershell     = require "powershell"
+local remote         = require "remote"
+local tables         = require "tables"
 
 local shared_folder = {}
 
-local SIGN = ".baton-share"
+local CLAIM_FILE = ".baton-share"
 local IN_USE = ".baton-in-use"
-shared_folder.SIGN, shared_folder.IN_USE = SIGN, IN_USE
--- $0: the group. Two groups of one monitor may name the same share by mistake, and two people may have a record each.
-local WHO = [[id=$(cat /etc/machine-id 2>/dev/null || uname -n):$(echo "$BATON_RECORD" | cksum | cut -d' ' -f1)
+shared_folder.CLAIM_FILE, shared_folder.IN_USE = CLAIM_FILE, IN_USE
+-- Prints the content of the claim file; $0 is the group. The ID includes the group and $BATON_RECORD: two groups of one
+-- controller may name the same share by mistake, and two administrators may each have their own record.
+local PRINT_CLAIM = [[id=$(cat /etc/machine-id 2>/dev/null || uname -n):$(echo "$BATON_RECORD" | cksum | cut -d' ' -f1)
 echo "$id/$0 $(id -un) on $(uname -n) for $0, $(date +'%F %R, run %s%N')"]]
 
--- $3: who; "": it is signed already. Only a file that can be written anew shows that more can be: on a full disk
--- it would be there, and empty.
-local SIGN_IT = [[
+-- Writes the text $3 to the share's claim (lock) file $1/$2; if $3 is empty, only tests that $1 is writable. The test
+-- file has content, because an empty file can be created even on a full disk.
+local WRITE_CLAIM = [[
 f=$(mktemp -- "$1/.baton-XXXXXX") || exit 1
 echo "${3:-somebody}" >"$f" && chmod 644 -- "$f" || { rm -f -- "$f" && exit 1; }
 [ -z "$3" ] || mv -nT -- "$f" "$1/$2"
 rm -f -- "$f"]]
-local WIN_SIGN_IT = script_file "shared_folder/sign_it.ps1"
+local WIN_WRITE_CLAIM = script_file "shared_folder/sign_it.ps1"
 
-local SIGNED_BY = '[ -e "$1/$2" ] || exit 3; exec head -n 1 -- "$1/$2"'
--- Exists says no, too, where a share is out of reach: that must be an error.
-local WIN_SIGNED_BY = [[
+local READ_MARKER = '[ -e "$1/$2" ] || exit 3; exec head -n 1 -- "$1/$2"'
+-- File.Exists is not used: it also returns false for an unreachable share, which must be an error.
+local WIN_READ_MARKER = [[
 try { Write-Output ([IO.File]::ReadAllText([IO.Path]::Combine($args[0], $args[1]))) }
 catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { exit 3 }]]
-local UNSIGN = 'exec rm -f -- "$1/$2"'
-local WIN_UNSIGN = "[IO.File]::Delete([IO.Path]::Combine($args[0], $args[1]))"
+local REMOVE_MARKER = 'exec rm -f -- "$1/$2"'
+local WIN_REMOVE_MARKER = "[IO.File]::Delete([IO.Path]::Combine($args[0], $args[1]))"
 
-local NOTE = [[
+local MARK_IN_USE = [[
 cd -- "$1" || exit 1
 [ -s "$2" ] || { date -u +%FT%TZ >"$2.new" && mv -fT -- "$2.new" "$2"; }]]
-local WIN_NOTE = [[
+local WIN_MARK_IN_USE = [[
 $note = [IO.Path]::Combine($args[0], $args[1])
 if (-not [IO.File]::Exists($note)) { [IO.File]::WriteAllText($note, [DateTime]::UtcNow.ToString('s') + 'Z') }]]
 
@@ -45,12 +47,12 @@ local WIN_IS_FOLDER = [[
 $folder = $args[0]
 try { [IO.File]::GetAttributes($folder) | Out-Null }
 catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { exit 3 }
-if (-not [IO.Directory]::Exists($folder)) { throw "$folder is no folder" }]]
+if (-not [IO.Directory]::Exists($folder)) { throw "$folder is not a folder" }]]
 
 local MAKE = script_file "shared_folder/make.sh"
 local WIN_MAKE = script_file "shared_folder/make.ps1"
 
--- Only where nothing is in it.
+-- Removes the folder $1. Exits with 3 if it is not empty.
 local DROP = 'rmdir -- "$1" 2>/dev/null; [ ! -d "$1" ] || exit 3'
 local WIN_DROP = script_file "shared_folder/drop.ps1"
 
@@ -64,68 +66,61 @@ exit 3]]
 local LACKS = script_file "shared_folder/lacks.sh"
 local WIN_LACKS = script_file "shared_folder/lacks.ps1"
 
--- As cross_platform.run and cross_platform.ask, but on Linux as the owner of the folder.
-local function run(node, timeout, linux, windows, folder, ...)
-    if cross_platform.is_windows(node) then
+-- Like cross_platform.run, but on Linux the script runs as the owner of the folder.
+local function run_as_owner(node, timeout, linux, windows, folder, ...)
+    if remote.is_windows(node) then
         return powershell.run(node, { timeout = timeout }, windows, folder, ...)
     end
-    return node:exec { command = remote.shell_at(linux, folder, ...), timeout = timeout }
+    return node:exec { command = remote.shell_as_owner(linux, folder, ...), timeout = timeout }
 end
 
-local function ask(node, linux, windows, words, ...)
-    return remote.answer(run(node, 60, linux, windows, ...), { [3] = true }, words)
-end
-
--- This machine, the user, and since when; nil and why.
-local me
-local function who()
-    if not me then
-        local result = exec { command = { "sh", "-c", WHO, group.name }, timeout = 10 }
+-- The cached text that this process writes to the share's claim (lock) file: machine, user and start time.
+local own_claim
+local function get_own_claim_file_text()
+    if not own_claim then
+        local result = exec { command = { "sh", "-c", PRINT_CLAIM, group.name }, timeout = 10 }
         if not result.ok then
-            return nil, remote.complaint(result)
+            return nil, remote.format_error(result)
         end
-        me = result.out:match "[^\n]+"
+        own_claim = result.out:match "[^\n]+"
     end
-    return me
+    return own_claim
 end
 
---- Is it the share that this machine has signed, and not the bare mount point? Waits.
+--- Checks that the share has this machine's claim (lock) file, and so is not an empty mount point. Waits for the node.
 ---@param node Node
 ---@param share string
----@return boolean? so  nil: it can't be found out, or somebody else has signed it
+---@return boolean? is_claimed  this migration has locked the share; nil if unknown, or if another migration has
 ---@return string detail
----@return boolean? others  somebody else has
-function shared_folder.is_signed(node, share)
-    local mine, why = who()
+---@return boolean? is_foreign  true if another migration has locked the share
+function shared_folder.is_claimed(node, share)
+    local mine, why = get_own_claim_file_text()
     if not mine then
         return nil, why
     end
-    local result = run(node, 60, SIGNED_BY, WIN_SIGNED_BY, share, SIGN)
-    if cross_platform.is_no(result) then
-        return false, ("%s on %s is not the share that it was: %s is gone from it. Is it mounted?"):format(share,
-            node.name, SIGN)
+    local result = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, CLAIM_FILE)
+    if cross_platform.exit_code_means_no(result) then
+        return false, ("%s on %s is no longer the same share: %s is missing from it. Is it mounted?"):format(share,
+            node.name, CLAIM_FILE)
     elseif not result.ok then
-        return nil, "can't say: " .. remote.complaint(result)
+        return nil, "can't say: " .. remote.format_error(result)
     end
     local whose = result.out:match "^%S*"
     if whose ~= mine:match "^%S*" then
         return nil, ("%s is migrating data to %s, since %s. If that has ended, remove %s there to take over"):format(
             result.out:match "^%S* ([^,\r\n]*)" or "somebody else", share,
-            result.out:match ", ([^,\r\n]*)" or "some time", SIGN), true
+            result.out:match ", ([^,\r\n]*)" or "some time", CLAIM_FILE), true
     end
-    return true, "it is the share"
+    return true, "the share is locked by this migration"
 end
 
---- Does no other server see another signature than this one? An earlier run may have left one on the share,
---- or in the folder below its mount: then each looks signed. A server that can't say is ignored. Waits.
----@param node Node
----@param share string
----@return boolean so
----@return string? why
-function shared_folder.is_common(node, share)
-    local here = run(node, 60, SIGNED_BY, WIN_SIGNED_BY, share, SIGN)
+--- Checks that no other server sees a different claim file. An earlier run may have left one on the share, or in its
+--- mount point, so that each server finds a claim. Servers that don't answer are ignored.
+function shared_folder.all_nodes_see_same_claim(node, share)
+    local here = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, share, CLAIM_FILE)
     for _, other in ipairs(here.ok and group.nodes or {}) do
-        local there = other.name ~= node.name and run(other, 15, SIGNED_BY, WIN_SIGNED_BY, share, SIGN)
+        local there = other.name ~= node.name
+            and run_as_owner(other, 15, READ_MARKER, WIN_READ_MARKER, share, CLAIM_FILE)
         if there and there.ok and there.out ~= here.out then
             return false, ("%s is not the same folder on %s and on %s: is the share mounted on both?"):format(share,
                 node.name, other.name)
@@ -134,178 +129,149 @@ function shared_folder.is_common(node, share)
     return true
 end
 
---- Sign the share, from the first node. From all others: do they see that, and can they write there? Waits.
----@param node Node
----@param share string
----@param first Node
----@return boolean? done
----@return string? why
-function shared_folder.sign(node, share, first)
+--- On the first node, writes the share's claim (lock) file. On the others, checks that they see it and can write.
+function shared_folder.claim(node, share, first)
     local is_first = node.name == first.name
-    local so, why = shared_folder.is_signed(node, share)
-    if so == nil then
-        return so, why
-    elseif not so and not is_first then
+    local is_claimed, why = shared_folder.is_claimed(node, share)
+    if is_claimed == nil then
+        return is_claimed, why
+    elseif not is_claimed and not is_first then
         return false, ("%s does not see what %s wrote to %s: is it the same share, and mounted?"):format(node.name,
             first.name, share)
     end
-    local done, failed = remote.done(run(node, 50, SIGN_IT, WIN_SIGN_IT, share, SIGN, is_first and who() or ""),
-        ("%s: write to %s"):format(node.name, share))
+    local done, failed = remote.to_outcome(run_as_owner(node, 50, WRITE_CLAIM, WIN_WRITE_CLAIM, share, CLAIM_FILE,
+        is_first and get_own_claim_file_text() or ""), ("%s: write to %s"):format(node.name, share))
     if not done then
         return done, failed
-    elseif so then
-        return shared_folder.is_common(node, share)
+    elseif is_claimed then
+        return shared_folder.all_nodes_see_same_claim(node, share)
     end
-    return shared_folder.is_signed(node, share) -- two may have begun at once
+    return shared_folder.is_claimed(node, share) -- another migration may have locked the share concurrently
 end
 
---- Have copies left their list there? A bare mount point has none. Waits.
----@param node Node
----@param folder string
----@return boolean? so
----@return string detail
-function shared_folder.knows_copies(node, folder)
-    return remote.answer(run(node, 60, SIGNED_BY, WIN_SIGNED_BY, folder, ".baton-files"), { [3] = true },
-        { yes = "copies were made to it", no = "no copy was made to it" })
+--- Checks that an earlier copy has left its file list in the folder. An empty mount point has none.
+function shared_folder.has_earlier_copy_manifest(node, folder)
+    return remote.to_yes_no(run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, ".baton-files"),
+        { [3] = true },
+        { yes = "the folder has an earlier copy's .baton-files list", no = "no copy was made to the folder" })
 end
 
---- Take this machine's signature away. Waits.
----@param node Node
----@param share string
----@return boolean? done
----@return string? why
-function shared_folder.unsign(node, share)
-    local so, why, others = shared_folder.is_signed(node, share)
-    if so == false or others then
-        return true, others and "another machine's signature is kept" or "it is gone"
-    elseif not so then
-        return so, why
+--- Removes this machine's claim (lock) file from the share. Waits for the node.
+function shared_folder.release_claim(node, share)
+    local is_claimed, why, is_foreign = shared_folder.is_claimed(node, share)
+    if is_claimed == false or is_foreign then
+        return true, is_foreign and "another migration's lock on the share is kept" or "the lock file is already gone"
+    elseif not is_claimed then
+        return is_claimed, why
     end
-    return remote.done(run(node, 60, UNSIGN, WIN_UNSIGN, share, SIGN), "write to " .. share)
+    return remote.to_outcome(run_as_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, share, CLAIM_FILE),
+        "write to " .. share)
 end
 
---- Does the folder exist, on Linux with the same owner as `like`? Waits.
----@param node Node
----@param folder string
----@param like string
----@return boolean?
----@return string detail
-function shared_folder.is_there(node, folder, like)
-    local words = { yes = folder .. " is there", no = "it is missing, or has another owner" }
-    return cross_platform.ask(node, IS_FOLDER, WIN_IS_FOLDER, words, folder, like)
+--- Checks that the folder exists and, on Linux, has the same owner as `like`. Waits for the node.
+function shared_folder.exists_with_same_owner(node, folder, like)
+    local words = { yes = folder .. " exists", no = "the folder is missing, or has another owner" }
+    return remote.to_yes_no(cross_platform.run(node, 60, IS_FOLDER, WIN_IS_FOLDER, folder, like), { [3] = true }, words)
 end
 
---- Make it: on Linux with owner and mode of `like`; on Windows the accounts in `grant`, with commas between,
---- may write it. Waits.
+--- Creates the folder. On Linux it gets the owner and mode of `like`. On Windows the comma-separated accounts in
+--- `grant` may modify it. Waits for the node.
 ---@param node Node
 ---@param folder string
 ---@param rights { like: string, grant?: string }
 ---@return boolean? done
 ---@return string? why
-function shared_folder.make(node, folder, rights)
+function shared_folder.create(node, folder, rights)
     local result = cross_platform.run(node, 100, MAKE, WIN_MAKE, folder,
-        cross_platform.is_windows(node) and (rights.grant or "") or rights.like)
-    return remote.done(result, "make " .. folder)
+        remote.is_windows(node) and (rights.grant or "") or rights.like)
+    return remote.to_outcome(result, "create " .. folder)
 end
 
---- Remove the folder if it is empty; else it stays. Waits.
----@param node Node
----@param folder string
----@return boolean? done
----@return string? why
-function shared_folder.drop(node, folder)
-    local result = run(node, 60, DROP, WIN_DROP, folder)
-    if cross_platform.is_no(result) then
-        return true, "it is not empty, and stays"
+--- Removes the folder if it is empty. Waits for the node.
+function shared_folder.remove_if_empty(node, folder)
+    local result = run_as_owner(node, 60, DROP, WIN_DROP, folder)
+    if cross_platform.exit_code_means_no(result) then
+        return true, "the folder is not empty, and is kept"
     end
-    return remote.done(result, "remove " .. folder)
+    return remote.to_outcome(result, "remove " .. folder)
 end
 
 local WAITS = script_file "shared_folder/waits.sh"
 local WIN_WAITS = script_file "shared_folder/waits.ps1"
 
---- Is the queue free of mail from before the migration? Waits.
+--- Checks that the queue on the share has no mail from before the migration. Waits for the node.
 ---@param node Node
 ---@param share string
----@param queue string  the folder's name at the top of the share
----@return boolean? so
----@return string detail  the first of it
-function shared_folder.nothing_waits(node, share, queue)
-    local result = run(node, 120, WAITS, WIN_WAITS, share, queue)
-    return remote.answer(result, { [3] = true }, { yes = "no old mail waits there",
+---@param queue string  the name of the queue's folder at the top of the share
+---@return boolean? is_free
+---@return string detail  the first queued mail file from before the migration
+function shared_folder.has_no_old_queued_mail(node, share, queue)
+    local result = run_as_owner(node, 120, WAITS, WIN_WAITS, share, queue)
+    return remote.to_yes_no(result, { [3] = true }, { yes = "no mail was queued before the migration",
         no = result.out:match "[^\r\n]+" or "something" })
 end
 
---- Note on the share that the service uses it, with the date. One that is there stays. Waits.
----@param node Node
----@param folder string
----@return boolean? done
----@return string? why
-function shared_folder.note_use(node, folder)
-    return remote.done(run(node, 60, NOTE, WIN_NOTE, folder, IN_USE), "write to " .. folder)
+--- Creates the marker .baton-in-use with the date, unless it exists. It records that the service uses the share.
+function shared_folder.mark_in_use(node, folder)
+    return remote.to_outcome(run_as_owner(node, 60, MARK_IN_USE, WIN_MARK_IN_USE, folder, IN_USE),
+        "write to " .. folder)
 end
 
---- Take that note away. Waits.
----@param node Node
----@param folder string
----@return boolean? done
----@return string? why
-function shared_folder.forget_use(node, folder)
-    return remote.done(run(node, 60, UNSIGN, WIN_UNSIGN, folder, IN_USE), "write to " .. folder)
+--- Removes the marker .baton-in-use. Waits for the node.
+function shared_folder.unmark_in_use(node, folder)
+    return remote.to_outcome(run_as_owner(node, 60, REMOVE_MARKER, WIN_REMOVE_MARKER, folder, IN_USE),
+        "write to " .. folder)
 end
 
---- Has the service used it? Waits.
+--- Checks for the marker .baton-in-use. Waits for the node.
 ---@param node Node
 ---@param folder string
----@return boolean? so
----@return string detail  since when
-function shared_folder.was_used(node, folder)
-    local result = run(node, 60, SIGNED_BY, WIN_SIGNED_BY, folder, IN_USE)
-    if cross_platform.is_no(result) then
-        return false, "it was not in use"
+---@return boolean? was_used
+---@return string detail  the date since which the service has used the share
+function shared_folder.has_in_use_marker(node, folder)
+    local result = run_as_owner(node, 60, READ_MARKER, WIN_READ_MARKER, folder, IN_USE)
+    if cross_platform.exit_code_means_no(result) then
+        return false, "the service has not used the share yet"
     elseif not result.ok then
-        return nil, "can't say: " .. remote.complaint(result)
+        return nil, "can't say: " .. remote.format_error(result)
     end
     return true, result.out:match "[^\r\n]+" or "some time"
 end
 
---- The first thing in another folder, or in a folder in it, that the share lacks; "": none. Waits.
+--- Returns the first entry of `other`, up to two levels deep, that is missing on the share. Waits for the node.
 ---@param node Node
 ---@param share string
 ---@param other string
----@return string? name  nil: it can't be found out
+---@return string? name  the first file or folder that is missing on the share; "" if none; nil on an error
 ---@return string? why
-function shared_folder.lacks(node, share, other)
+function shared_folder.find_first_missing_file(node, share, other)
     local result = cross_platform.run(node, 300, LACKS, WIN_LACKS, share, other)
-    return result.ok and (result.out:match "[^\r\n]+" or "") or nil, remote.complaint(result)
+    return result.ok and (result.out:match "[^\r\n]+" or "") or nil, remote.format_error(result)
 end
 
 local NEWER = script_file "shared_folder/newer.sh"
 local WIN_NEWER = script_file "shared_folder/newer.ps1"
 
---- The files below `folder` that a copy from `own` would replace by older ones: at most 200 relative paths. Waits.
+--- Lists the files below `folder` that a copy from `own` would replace by older ones: at most 200 relative paths.
 ---@param node Node
 ---@param folder string
 ---@param own string
----@param skip string  a folder at the top that is not copied, or ""
+---@param skip string  a top-level folder that is not copied, or ""
 ---@return string[]? names
 ---@return string? why
-function shared_folder.find_newer(node, folder, own, skip)
-    local result, names = cross_platform.run(node, 7000, NEWER, WIN_NEWER, folder, own, skip), {}
-    for name in result.out:gmatch "[^\r\n]+" do
-        names[#names + 1] = name
-    end
-    return result.ok and names or nil, remote.complaint(result)
+function shared_folder.list_newer_files(node, folder, own, skip)
+    local result = cross_platform.run(node, 7000, NEWER, WIN_NEWER, folder, own, skip)
+    return result.ok and tables.list_matches(result.out, "[^\r\n]+") or nil, remote.format_error(result)
 end
 
---- Does the folder hold anything except Baton's marks? Waits.
+--- Checks that the folder has any entry whose name does not start with a dot. Waits for the node.
 ---@param node Node
 ---@param folder string
----@param words { yes: string, no: string }
+---@param words { yes: string, no: string }  the message to return with true and with false
 ---@return boolean?
 ---@return string detail
 function shared_folder.has_files(node, folder, words)
-    return ask(node, HAS_FILES, WIN_HAS_FILES, words, folder)
+    return remote.to_yes_no(run_as_owner(node, 60, HAS_FILES, WIN_HAS_FILES, folder), { [3] = true }, words)
 end
 
 return shared_folder

@@ -1,16 +1,15 @@
---- The set-up of "Configuring SmarterMail for Failover" as steps: `init` for a fresh installation,
---- `migrate` for one that is there.
+--- The steps of `baton init` and `baton migrate` for SmarterMail. They follow
+--- SmarterTools' guide "Configuring SmarterMail for Failover".
 --
--- The service's system files go to the Service folder of the share; of an existing installation the mail data
--- goes to the share too, and the paths in the system files are rewritten. What only a person can do, such as the
--- licence, is asked for in its place.
+-- SmarterMail's system files are copied to the Service folder of the share. A migration also copies the mail data, and
+-- rewrites the paths in the system files. Tasks such as the activation of the licence are manual steps.
 --
--- failoverConfig.xml on the primary is the switch. It is written last: before that the service works from the
--- server's own disk, whatever goes wrong, and from then on from the share, onto which nothing is copied any more.
--- `--undo` brings back what came since, and switches back last.
+-- The switch to the share is the write of failoverConfig.xml on the primary, which comes last. Before it, the service
+-- works from the server's local disk, whatever fails. After it, the service works from the share, and nothing more is
+-- copied there. `--undo` copies newer data back, and switches back last.
 --
--- Baton does not write the failover settings of a version with JSON settings. There the note that the share is in use
--- is the switch, and the service stays stopped until a person has changed the settings.
+-- Baton does not write the failover settings of a version with JSON settings. For such a version the marker
+-- .baton-in-use is the switch, and the service stays stopped until the administrator has changed the settings.
 
 local bindings          = require "bindings"
 local copies            = require "copies"
@@ -21,85 +20,88 @@ local resource          = require "resource"
 local setup             = require "setup"
 local shared_folder     = require "shared_folder"
 local smartermail_files = require "smartermail_files"
+local tables            = require "tables"
 
 local smartermail_setup = {}
 
 ---@class SmarterMailSetup
----@field start Resource[]      the group's resources, in the order in which they are started
----@field mail Resource         the service among them
----@field service_folder string on the servers: DAT and XML files, settings
----@field mail_folder string    on the servers: mail data
----@field failover_file? string on the servers, if it is not in its usual place
----@field old_paths string[]    prefixes that become the share
----@field local_paths? string[] prefixes that stay on each server's own disk
----@field grant? string         Windows: accounts that may write the shared Service folder, with commas between
----@field ports integer[]       that must be bound to the floating address
+---@field start Resource[]      the group's resources, in start order
+---@field mail Resource         the SmarterMail service, one of those resources
+---@field service_folder string the folder of the system files (DAT, XML, JSON) on each server
+---@field mail_folder string    the folder of the mail data on each server
+---@field failover_file? string the path of the failover settings on each server, if not the default
+---@field old_paths string[]    path prefixes that are rewritten to the share
+---@field local_paths? string[] path prefixes that stay on each server's local disk
+---@field grant? string         Windows: comma-separated accounts that may write the shared Service folder
+---@field ports integer[]       the ports that must be bound to the floating address
 ---@field web? Resource         the application pool, if web mail is an IIS site
----@field copy_deadline number  seconds
+---@field copy_deadline number  timeout in seconds for one copy
 
 local SYSTEM_FILES = { "dat", "xml", "json" }
 local QUEUE = "Spool"
-local STAYING_MAX = 12 -- rules for paths that were on the share before
-local SHORT = 60 -- seconds of a copy, after which another one before the downtime wins nothing
+local KEPT_PATHS_MAX = 12 -- limit on the path rewrite rules that exempt paths which were on the share before
+local SHORT_COPY_SECONDS = 60 -- seconds; if the first copy is faster, a second one would not shorten the downtime
 
----@class SetupPlace  what all steps work with
+---@class SetupContext  the state that all steps share
 ---@field spec SmarterMailSetup
 ---@field share string
----@field failover_file string  failoverConfig.xml
----@field service string   the Service folder on it
+---@field failover_file string  the path of failoverConfig.xml
+---@field service string   the path of the Service folder on the share
 ---@field primary Node
----@field standby Node     the first of them
----@field address? string  those that clients use, for a sentence
----@field mail boolean     the mail data move, too
----@field is_unswitched? boolean  JSON settings: this run has seen the share unused, and has not changed that
+---@field standby Node     the first standby
+---@field address? string  the floating addresses, formatted for a message
+---@field mail boolean     true for `migrate`, which also copies the mail data
+---@field is_unswitched? boolean  SmarterMail has JSON settings, and this run has found the share not in use yet
 
-local function has_settings(place, node)
-    return shared_folder.has_files(node, place.service, { yes = place.service .. " has the system files",
-        no = place.service .. " has no system files yet" })
+local function share_has_system_files(ctx, node)
+    return shared_folder.has_files(node, ctx.service, { yes = ctx.service .. " has the system files",
+        no = ctx.service .. " has no SmarterMail system files yet" })
 end
 
--- Is it still the share? Where only the sign is gone, but for what the copies left there, it is signed again.
-local function is_the_share(place, node)
-    local so, why = shared_folder.is_signed(node, place.share)
-    if so == false then
-        local known, unseen = shared_folder.knows_copies(node, place.share)
+-- Checks that the share is still mounted and has this migration's claim (lock) file. If that is missing but the file
+-- list of an earlier copy is there, writes it again.
+local function verify_share_mounted(ctx, node)
+    local ok, why = shared_folder.is_claimed(node, ctx.share)
+    if ok == false then
+        local known, read_error = shared_folder.has_earlier_copy_manifest(node, ctx.share)
         if not known then
-            known, unseen = shared_folder.knows_copies(node, place.service)
+            known, read_error = shared_folder.has_earlier_copy_manifest(node, ctx.service)
         end
         if known then
-            return shared_folder.sign(node, place.share, node)
+            return shared_folder.claim(node, ctx.share, node)
         elseif known == nil then
-            return known, unseen
+            return known, read_error
         end
     end
-    return so, why
+    return ok, why
 end
 
--- What is copied must not fill the disk below a mount that is gone, nor get in the way of somebody else's copy.
-local function onto_the_share(place, node, copy)
-    local so, why = is_the_share(place, node)
-    if so then
-        so, why = shared_folder.is_common(node, place.share)
+-- Runs `copy`, and verifies the share before and after. A copy must neither fill the disk below an empty mount point,
+-- nor interfere with another migration.
+local function run_on_verified_share(ctx, node, copy)
+    local ok, why = verify_share_mounted(ctx, node)
+    if ok then
+        ok, why = shared_folder.all_nodes_see_same_claim(node, ctx.share)
     end
-    if not so then
-        return so, why
+    if not ok then
+        return ok, why
     end
-    local done, said = copy()
+    local done, detail = copy()
     if done then
-        so, why = shared_folder.is_signed(node, place.share)
+        ok, why = shared_folder.is_claimed(node, ctx.share)
     end
-    if done and so then
-        so, why = shared_folder.is_common(node, place.share)
+    if done and ok then
+        ok, why = shared_folder.all_nodes_see_same_claim(node, ctx.share)
     end
-    if not so then
-        return so, why
+    if not ok then
+        return ok, why
     end
-    return done, said
+    return done, detail
 end
 
--- "same", or "nested" where one of the folders is in the other; nil: neither.
-local function together(node, one, other)
-    one, other = files.folded(node, one) .. "/", files.folded(node, other) .. "/"
+-- Returns "same" if two paths name the same folder, "nested" if one contains the other, and otherwise nil.
+local function are_folders_same_or_nested(node, one, other)
+    one, other = files.normalize_path(node, one) .. "/", files.normalize_path(node, other) .. "/"
     if one == other then
         return "same"
     end
@@ -108,9 +110,9 @@ end
 
 -- ---- Paths in system files ------------------------------------------------------------------------
 
--- `each` for every file that holds paths; nil and why where one of them fails.
-local function for_files(node, folder, each)
-    local list, why = smartermail_files.with_paths(node, folder)
+-- Calls `each` for every system file that contains paths. Stops at the first failure, and returns it.
+local function for_each_system_file(node, folder, each)
+    local list, why = smartermail_files.list_system_files(node, folder)
     if not list then
         return nil, why
     end
@@ -123,130 +125,131 @@ local function for_files(node, folder, each)
     return true
 end
 
--- What is left to be rewritten below a folder: one line a file.
-local function paths_left(place, node, folder)
+-- Returns one line for each system file in `folder` that still has old paths.
+local function list_files_with_old_paths(ctx, node, folder)
     local lines = {}
-    local done, why = for_files(node, folder, function(path)
-        local counts, failed = edits.would_transform(node, path, place.rules)
+    local done, why = for_each_system_file(node, folder, function(path)
+        local counts, failed = edits.preview_rewrite(node, path, ctx.rules)
         if counts and counts.replaced > 0 then
             lines[#lines + 1] = ("%s: %s: %d %s → %s"):format(node.name, path, counts.replaced,
-                counts.replaced == 1 and "path" or "paths", place.share)
+                counts.replaced == 1 and "path" or "paths", ctx.share)
         end
         return counts and true, failed
     end)
     return done and lines, why
 end
 
--- ---- The switch ------------------------------------------------------------------------------------
+-- ---- The switch to the share -----------------------------------------------------------------------
 
--- The text as it is, the lines that say what is to be changed in it, and those settings.
-local function failover_of(place, node)
-    local path = place.failover_file
-    local text, why = smartermail_files.failover_text(node, path)
+-- Reads a node's failoverConfig.xml. Returns its text, lines that describe the required changes, and those settings.
+local function diff_failover_file(ctx, node)
+    local path = ctx.failover_file
+    local text, why = smartermail_files.read_failover_file(node, path)
     if not text then
         return nil, why
     end
-    local lines, changes = smartermail_files.differences(node, text)
+    local lines, changes = smartermail_files.diff_xml_settings(node, text)
     if not lines then
         return nil, ("%s: %s: %s"):format(node.name, path, changes)
     end
     return text, lines, changes
 end
 
--- A JsonFailover; false if the primary's settings are XML; nil and why.
-local function json_of(place, node)
-    if place.is_xml then
+-- Returns the JsonFailover of `node`, by default the primary; false if the settings are XML; nil on an error.
+local function read_json_settings(ctx, node)
+    if ctx.is_xml then
         return false
     end
-    local found, why = smartermail_files.json_failover(node or place.primary, place.spec)
-    place.is_xml = not node and found == false
+    local found, why = smartermail_files.read_json_failover(node or ctx.primary, ctx.spec)
+    ctx.is_xml = not node and found == false
     return found, why
 end
 
--- Does the primary's service take its settings from the share? Whether that is there just now makes no difference.
-local function is_switched(place)
-    local found, why = json_of(place)
+-- Returns true if the primary is configured to use the share, even if the share is unreachable now.
+local function is_switched_to_share(ctx)
+    local found, why = read_json_settings(ctx)
     if found and not found.uses_share then
-        local used, since = shared_folder.was_used(place.primary, place.service)
-        place.is_unswitched = used == false or used == nil and place.is_unswitched
+        local used, since = shared_folder.has_in_use_marker(ctx.primary, ctx.service)
+        ctx.is_unswitched = used == false or used == nil and ctx.is_unswitched
         return used, since
     elseif found ~= false then
         return found and true, why
     end
-    local text, lines, changes = failover_of(place, place.primary)
+    local text, lines, changes = diff_failover_file(ctx, ctx.primary)
     if not text then
         return nil, lines
     end
     return not changes.IsEnabled and not changes.SharedSystemFilesPath, table.concat(lines, "; ")
 end
 
--- Was all mail brought there, and that proven? Then a path that is old was written since.
-local function mail_was_brought(place)
-    local node = place.primary
-    local text, why, missing = files.read(node, files.join(node, place.share, ".baton-proof"))
+-- Returns true if the final copy of the mail to the share was completed and verified.
+local function was_mail_copied(ctx)
+    local node = ctx.primary
+    local text, why, missing = files.read(node, files.join(node, ctx.share, ".baton-proof"))
     if missing then
         return false
     end
     return text and true, why
 end
 
--- Was the share in use, and is not any more, as somebody has changed the switch? Then both may have new mail.
-local function must_not_have_left(place)
-    local used, since = shared_folder.was_used(place.primary, place.service)
+-- Returns nil and an error if the share was in use, but the primary's settings have been switched back by hand. Both
+-- disks may then have new mail. Otherwise returns false.
+local function check_not_reverted_by_hand(ctx)
+    local used, since = shared_folder.has_in_use_marker(ctx.primary, ctx.service)
     if not used then
         return used, since
     end
-    return nil, ("%s: %s no longer leads to %s, which was in use since %s: there may be new mail on both. To go on "
-        .. "with what is on the share, set IsEnabled and SharedSystemFilesPath there again; to bring it back to %s: "
-        .. "baton %s --undo"):format(place.primary.name, place.failover_file, place.service, since,
-        place.mail and place.spec.mail_folder or place.spec.service_folder, place.mail and "migrate" or "init")
+    return nil, ("%s: %s no longer points to %s, which was in use since %s: both disks may have new mail. To continue "
+        .. "with the data on the share, set IsEnabled and SharedSystemFilesPath in that file again; to copy the data "
+        .. "back to %s: baton %s --undo"):format(ctx.primary.name, ctx.failover_file, ctx.service, since,
+        ctx.mail and ctx.spec.mail_folder or ctx.spec.service_folder, ctx.mail and "migrate" or "init")
 end
 
--- Does the primary's service use what is on the share? Then nothing is copied there any more.
-local function uses_share(place)
-    if not place.in_use then
-        local so, why = is_switched(place)
-        if so == false then
-            local left, said = must_not_have_left(place)
-            return left, left == false and why or said
-        elseif not so then
-            return so, why
+-- Returns true if the primary's service uses the data on the share. Nothing may be copied to the share then.
+local function uses_share(ctx)
+    if not ctx.in_use then
+        local ok, why = is_switched_to_share(ctx)
+        if ok == false then
+            local left, detail = check_not_reverted_by_hand(ctx)
+            return left, left == false and why or detail
+        elseif not ok then
+            return ok, why
         end
-        so, why = has_settings(place, place.primary)
-        local brought, unseen = not place.mail, nil
-        if so and place.mail then
-            brought, unseen = mail_was_brought(place)
+        ok, why = share_has_system_files(ctx, ctx.primary)
+        local is_copied, read_error = not ctx.mail, nil
+        if ok and ctx.mail then
+            is_copied, read_error = was_mail_copied(ctx)
         end
-        if not so or brought == nil then
-            return so and nil, unseen or why
+        if not ok or is_copied == nil then
+            return ok and nil, read_error or why
         end
         local left, failed = {}, nil
-        if not brought then
-            left, failed = paths_left(place, place.primary, place.service)
+        if not is_copied then
+            left, failed = list_files_with_old_paths(ctx, ctx.primary, ctx.service)
         end
         if left == nil then
             return nil, failed
         elseif #left > 0 then
             return false, table.concat(left, "; ")
         end
-        place.in_use = place.mail and "mail and settings are on the share, and used" or "the share is used"
+        ctx.in_use = ctx.mail and "mail and settings are on the share, and in use" or "the share is in use"
     end
-    return true, place.in_use
+    return true, ctx.in_use
 end
 
--- Serves the primary from the share? Then a set-up has come to its end.
-local function has_moved(place)
-    local so, why = uses_share(place)
-    if not so then
-        return so, why
+-- Returns true if the service runs on the primary from the share, which means that the set-up is complete.
+local function is_running_from_share(ctx)
+    local ok, why = uses_share(ctx)
+    if not ok then
+        return ok, why
     end
-    return resource.runs(place.spec.mail, place.primary)
+    return resource.is_running(ctx.spec.mail, ctx.primary)
 end
 
--- A copy to the share, unless that is used: only now, as it is there, is that certain.
-local function copied_unless_used(place, node, copy)
-    return onto_the_share(place, node, function()
-        local used, why = uses_share(place)
+-- Copies data to the share, unless SmarterMail already uses it. That is checked once the share is known to be mounted.
+local function copy_to_share_unless_in_use(ctx, node, copy)
+    return run_on_verified_share(ctx, node, function()
+        local used, why = uses_share(ctx)
         if used ~= false then
             return used, why
         end
@@ -254,26 +257,26 @@ local function copied_unless_used(place, node, copy)
     end)
 end
 
--- The primary's file as it shall be, on all servers; nil and why.
-local function failover_text(place)
-    local text, lines, changes = failover_of(place, place.primary)
+-- Returns the new text of failoverConfig.xml for all servers, based on the primary's file; nil on an error.
+local function build_failover_config_xml(ctx)
+    local text, lines, changes = diff_failover_file(ctx, ctx.primary)
     if not text then
         return nil, lines
     end
     local new, why = failover_config(text, changes)
-    return new, ("%s: %s: %s"):format(place.primary.name, place.failover_file, why or table.concat(lines, "; "))
+    return new, ("%s: %s: %s"):format(ctx.primary.name, ctx.failover_file, why or table.concat(lines, "; "))
 end
 
--- The file as it was before; where somebody has changed it since, only the settings that were ours.
-local function failover_restored(place, node, sum)
-    local path = place.failover_file
-    if json_of(place) then
-        return true, "it was not changed"
+-- Restores failoverConfig.xml. If it was edited after Baton wrote it, only Baton's three settings are restored.
+local function restore_failover_file(ctx, node, sum)
+    local path = ctx.failover_file
+    if read_json_settings(ctx) then
+        return true, "the file was not changed"
     end
-    local text, why = smartermail_files.failover_text(node, path)
+    local text, why = smartermail_files.read_failover_file(node, path)
     if not text then
         return nil, why
-    elseif text == "" or not sum or edits.sum(text) == sum then
+    elseif text == "" or not sum or edits.hash_text(text) == sum then
         return edits.restore(node, path)
     end
     local before, failed, missing = files.read(node, path .. ".before-baton")
@@ -281,7 +284,7 @@ local function failover_restored(place, node, sum)
         before, failed, missing = files.read(node, path .. ".not-before-baton")
     end
     if missing then
-        return true, "it was not changed"
+        return true, "the file was not changed"
     end
     local settings = before and (before == "" and {} or failover_settings(before))
     if not settings then
@@ -295,33 +298,34 @@ local function failover_restored(place, node, sum)
         done, wrong = edits.write(node, path, new)
     end
     if done then
-        done, wrong = edits.settle(node, path)
+        done, wrong = edits.archive_backup(node, path)
     end
-    return done or false, done and "switched back; what else was changed in it since is kept" or wrong
+    return done or false, done and "the failover settings are restored; other edits to the file are kept" or wrong
 end
 
--- `write` puts the text in the place of the file. `by_hand` runs instead if the settings are JSON.
-local function failover_step(place, fields, write, by_hand)
-    local path = place.failover_file
+-- Returns a step that writes failoverConfig.xml with `write`. If the settings are JSON, `by_hand` runs instead.
+local function make_failover_config_step(ctx, fields, write, by_hand)
+    local path = ctx.failover_file
     fields.status = function(node)
-        local found, unread = json_of(place)
+        local found, unread = read_json_settings(ctx)
         if found and by_hand then
-            return is_switched(place)
+            return is_switched_to_share(ctx)
         elseif found ~= false then
             return found and true, unread or "this version has JSON settings"
         end
-        local wanted, why = failover_text(place)
-        local text, failed = smartermail_files.failover_text(node, path)
+        local wanted, why = build_failover_config_xml(ctx)
+        local text, failed = smartermail_files.read_failover_file(node, path)
         if not wanted or not text then
             return nil, failed or why
         end
-        return text == wanted, text == wanted and "it says " .. place.service or "not yet", edits.sum(wanted)
+        return text == wanted, text == wanted and "the file points to " .. ctx.service or "not written yet",
+            edits.hash_text(wanted)
     end
     fields.plan = function(node)
-        if json_of(place) then
-            return { "nothing more is copied to the share" }
+        if read_json_settings(ctx) then
+            return { "from now on, no data is copied to the share" }
         end
-        local text, lines = failover_of(place, node)
+        local text, lines = diff_failover_file(ctx, node)
         if not text then
             error(lines, 0)
         end
@@ -331,64 +335,65 @@ local function failover_step(place, fields, write, by_hand)
         return lines
     end
     fields.run = function(node)
-        if json_of(place) then
+        if read_json_settings(ctx) then
             return by_hand(node)
         end
-        local text, why = failover_text(place)
+        local text, why = build_failover_config_xml(ctx)
         if not text then
             return nil, why
         end
         local done, failed = (write or edits.write)(node, path, text)
-        return done, done and why:match ": .-: (.*)" or failed, edits.sum(text)
+        return done, done and why:match ": .-: (.*)" or failed, edits.hash_text(text)
     end
     fields.undo = fields.undo or function(node, sum)
-        return failover_restored(place, node, sum)
+        return restore_failover_file(ctx, node, sum)
     end
     return step(fields)
 end
 
--- On the other servers first: there nothing serves yet.
-local function failover_copied(place)
-    return failover_step(place, { name = "failover-config-copied", on = "standbys", deadline = 300,
-        title = "failoverConfig.xml as it will be on " .. place.primary.name })
+-- Returns the step that writes failoverConfig.xml on the standbys. They come first, because their service is stopped.
+local function make_standby_config_step(ctx)
+    return make_failover_config_step(ctx, { name = "failover-config-copied", on = "standbys", deadline = 300,
+        title = "give the standbys the new failoverConfig.xml of " .. ctx.primary.name })
 end
 
-local function system_copy(place, back)
-    local own, shared = place.spec.service_folder, place.service
+local function make_system_copy_spec(ctx, back)
+    local own, shared = ctx.spec.service_folder, ctx.service
     return { from = back and shared or own, to = back and own or shared, back = back, only = SYSTEM_FILES,
-        skip = { "failoverConfig.xml" }, last = true, timeout = place.spec.copy_deadline }
+        skip = { "failoverConfig.xml" }, last = true, timeout = ctx.spec.copy_deadline }
 end
 
-local function mail_copy(place, fields)
-    local own, share = place.spec.mail_folder, place.share
+local function make_mail_copy_spec(ctx, fields)
+    local own, share = ctx.spec.mail_folder, ctx.share
     return { from = fields.back and share or own, to = fields.back and own or share, back = fields.back,
-        last = fields.last, skip = { "Service" }, timeout = place.spec.copy_deadline }
+        last = fields.last, skip = { "Service" }, timeout = ctx.spec.copy_deadline }
 end
 
--- The paths that were on the share before anything was brought there: they stay.
-local function rules_back(place, node, original)
-    local rules = { { from = place.share, to = place.spec.mail_folder } }
-    local was = edits.would_transform(node, original, {})
+-- Returns the rules that rewrite paths from the share back to the mail folder, and the counts of the original file.
+-- Paths that pointed to the share before the migration are kept.
+local function make_reverse_path_rules(ctx, node, original)
+    local rules = { { from = ctx.share, to = ctx.spec.mail_folder } }
+    local was = edits.preview_rewrite(node, original, {})
     for _, path in ipairs(was and was.drives or {}) do
-        if #rules < STAYING_MAX and together(node, path, place.share) == "nested" then
+        if #rules < KEPT_PATHS_MAX and are_folders_same_or_nested(node, path, ctx.share) == "nested" then
             rules[#rules + 1] = { from = path, to = path }
         end
     end
     return rules, was
 end
 
--- In what was brought back to the server's own disk. What is on the share stays as it is: the service may have to go
--- on from there. A file that was not changed there is as it was before, if it is small.
-local function paths_restored(place, node)
-    local own, shared = place.spec.service_folder, place.service
-    return for_files(node, own, function(path)
+-- Rewrites the paths in the system files that were copied back to the local disk; a small unchanged file is restored
+-- byte for byte. The files on the share are not changed, because the service may have to continue from there.
+local function restore_local_paths(ctx, node)
+    local own, shared = ctx.spec.service_folder, ctx.service
+    return for_each_system_file(node, own, function(path)
         local on_share = files.join(node, shared, path:sub(#files.join(node, own, "") + 1))
         local original = on_share .. ".before-baton"
-        local rules, was = rules_back(place, node, original)
-        local then_was = was and edits.would_transform(node, original, place.rules)
-        local is, why = edits.would_transform(node, path, rules)
+        local rules, was = make_reverse_path_rules(ctx, node, original)
+        local then_was = was and edits.preview_rewrite(node, original, ctx.rules)
+        local is, why = edits.preview_rewrite(node, path, rules)
         if is and was then
-            is, why = edits.forget(node, path) and is, why
+            is, why = edits.remove_backup(node, path) and is, why
         end
         if not is then
             return nil, why
@@ -398,63 +403,65 @@ local function paths_restored(place, node)
                 return edits.write(node, path, text, true)
             end
         end
-        local done, failed = edits.transform(node, path, rules, true)
+        local done, failed = edits.rewrite_paths(node, path, rules, true)
         return done and true, failed
     end)
 end
 
--- What is on the share, when nobody uses it any more: as it was, or with its old paths where it has changed since.
-local function share_restored(place, node)
-    return for_files(node, place.service, function(path)
+-- Restores the system files on the share once it is unused: from their backups, or, if they have changed since the
+-- migration, by rewriting their paths back.
+local function restore_share_paths(ctx, node)
+    return for_each_system_file(node, ctx.service, function(path)
         local original = path .. ".before-baton"
-        local rules, was = rules_back(place, node, original)
-        local then_was = was and edits.would_transform(node, original, place.rules)
-        local is, why = edits.would_transform(node, path, rules)
+        local rules, was = make_reverse_path_rules(ctx, node, original)
+        local then_was = was and edits.preview_rewrite(node, original, ctx.rules)
+        local is, why = edits.preview_rewrite(node, path, rules)
         if is and then_was and then_was.sha256_out == is.sha256_in then
             return edits.restore(node, path)
         elseif is then
-            is, why = edits.transform(node, path, rules)
+            is, why = edits.rewrite_paths(node, path, rules)
         end
         return is and true, why
     end)
 end
 
--- The copies that were made; nil or false, and why.
-local function made_back(place, node)
+-- Copies the mail data and the system files back to the local disk. Returns the list of copies and a summary; nil or
+-- false and the reason on an error.
+local function copy_back_to_disk(ctx, node)
     local words, made = {}, {}
-    local function copy(what)
-        local done, said = onto_the_share(place, node, function() return copies.run(node, what) end)
-        words[#words + 1], made[#made + 1] = said, what
-        return done, said
+    local function run_copy(what)
+        local done, detail = run_on_verified_share(ctx, node, function() return copies.run(node, what) end)
+        words[#words + 1], made[#made + 1] = detail, what
+        return done, detail
     end
-    if place.mail and not together(node, place.spec.mail_folder, place.share) then
-        local done, why = copy(mail_copy(place, { back = true, last = true }))
+    if ctx.mail and not are_folders_same_or_nested(node, ctx.spec.mail_folder, ctx.share) then
+        local done, why = run_copy(make_mail_copy_spec(ctx, { back = true, last = true }))
         if not done then
             return done, why
         end
     end
-    local found = json_of(place) -- The share has an older copy of these failover settings.
+    local found = read_json_settings(ctx) -- The copy would bring back an older version of the JSON failover settings.
     local text, why = "", nil
     if found then
-        text, why = smartermail_files.failover_text(node, found.path)
+        text, why = smartermail_files.read_failover_file(node, found.path)
     end
     local done = text
     if done then
-        done, why = copy(system_copy(place, true))
+        done, why = run_copy(make_system_copy_spec(ctx, true))
     end
-    if done and place.mail then
-        done, why = paths_restored(place, node)
+    if done and ctx.mail then
+        done, why = restore_local_paths(ctx, node)
     end
     if done and found then
         done, why = edits.write(node, found.path, text, true)
     end
-    return done and made, done and "brought back: " .. table.concat(words, "; ") or why
+    return done and made, done and "copied back: " .. table.concat(words, "; ") or why
 end
 
--- Who was started by hand since these copies were made has new mail where they came from.
-local function nothing_came(node, made)
+-- Checks that the sources of the copies are unchanged. A service started by hand since may have written new mail.
+local function check_sources_unchanged(node, made)
     for _, copy in ipairs(made) do
-        local same, new = copies.is_unchanged(node, copy)
+        local same, new = copies.get_backend(node).is_unchanged(node, copy)
         if not same then
             return same, ("%s has changed since it was copied (%s): run the command again to copy it once more")
                 :format(copy.from, new)
@@ -463,330 +470,330 @@ local function nothing_came(node, made)
     return true
 end
 
--- With JSON settings the note on the share does not prove that failover was ever turned on. If it was not, the old disk
--- may have the newer mail.
-local function check_old_disk_is_unused(place, node)
-    local own = place.spec.mail_folder
-    local newer, why = shared_folder.find_newer(node, own, place.share, "Service")
+-- Checks that the local disk has no mail that is newer than the share's. With JSON settings, the in-use marker does not
+-- prove that failover was ever turned on.
+local function check_old_disk_is_unused(ctx, node)
+    local own = ctx.spec.mail_folder
+    local newer, why = shared_folder.list_newer_files(node, own, ctx.share, "Service")
     if not newer then
         return nil, why
     end
-    local unused = not newer[1] and shared_folder.knows_copies(node, own) -- A copy back has begun.
+    -- An undo has begun to copy data back.
+    local unused = not newer[1] and shared_folder.has_earlier_copy_manifest(node, own)
     if not newer[1] and not unused then
-        unused, why = copies.is_unchanged(node, mail_copy(place, { last = true }))
+        unused, why = copies.get_backend(node).is_unchanged(node, make_mail_copy_spec(ctx, { last = true }))
     end
     return unused, unused == nil and why or ("SmarterMail has written to %s since the last copy (%s), so nothing is "
-        .. "brought back. If it never worked from the share, delete %s and run this again")
-        :format(own, newer[1] or why, files.join(node, place.service, shared_folder.IN_USE))
+        .. "copied back. If it never used the share, delete %s and run this again")
+        :format(own, newer[1] or why, files.join(node, ctx.service, shared_folder.IN_USE))
 end
 
--- What came since the share is used: mail, domains, settings. The switch comes last. Where anything fails the
--- service goes on from the share; with JSON settings, which Baton can't switch, it stays stopped.
-local function brought_back(place, node, sum)
-    local path = place.failover_file
-    local so, why = is_switched(place)
-    place.in_use = nil
-    if so == false then
-        so, why = shared_folder.was_used(node, place.service)
+-- Moves SmarterMail from the share back to the local disk: copies newer data back, and restores the failover settings
+-- last. After a failure it is restarted from the share; with JSON settings, which Baton can't write, it stays stopped.
+local function undo_switch_to_share(ctx, node, sum)
+    local path = ctx.failover_file
+    local ok, why = is_switched_to_share(ctx)
+    ctx.in_use = nil
+    if ok == false then
+        ok, why = shared_folder.has_in_use_marker(node, ctx.service)
     end
-    if not so then
-        if so == nil then
+    if not ok then
+        if ok == nil then
             return nil, why
         end
-        return failover_restored(place, node, sum)
+        return restore_failover_file(ctx, node, sum)
     end
-    local found = json_of(place)
+    local found = read_json_settings(ctx)
     if found and found.uses_share then
         return false, ("turn failover off in %s on each server, without restarting SmarterMail; then run this again")
             :format(found.path)
     elseif found and not found.lines then
         return false, ("Baton can't see whether this version uses the share. If it never has, delete %s, run this "
-            .. "again, and start SmarterMail"):format(files.join(node, place.service, shared_folder.IN_USE))
+            .. "again, and start SmarterMail"):format(files.join(node, ctx.service, shared_folder.IN_USE))
     end
-    local brought, unseen = mail_was_brought(place)
-    if brought == nil then
-        return nil, unseen
-    elseif not place.mail and brought then
-        return false, "the mail is on the share, too: undo that first with baton migrate --undo"
-    elseif place.mail and brought and together(node, place.spec.mail_folder, place.share) then
-        return false, ("mail_folder is %s, to which the mail was brought: set it to where it was before, and begin "
-            .. "again"):format(place.share)
+    local is_copied, read_error = was_mail_copied(ctx)
+    if is_copied == nil then
+        return nil, read_error
+    elseif not ctx.mail and is_copied then
+        return false, "the mail was also moved to the share: undo that first with baton migrate --undo"
+    elseif ctx.mail and is_copied and are_folders_same_or_nested(node, ctx.spec.mail_folder, ctx.share) then
+        return false, ("mail_folder is %s, the share to which the mail was moved: set it to the previous folder, and "
+            .. "run this again"):format(ctx.share)
     end
-    if found and place.mail and brought then
-        so, why = check_old_disk_is_unused(place, node)
-        if not so then
-            return so, why
+    if found and ctx.mail and is_copied then
+        ok, why = check_old_disk_is_unused(ctx, node)
+        if not ok then
+            return ok, why
         end
     end
-    local text, failed = smartermail_files.failover_text(node, path)
+    local text, failed = smartermail_files.read_failover_file(node, path)
     if not text then
         return nil, failed
     end
     local done
-    done, why = setup.stop_everywhere(place.spec.stop)
+    done, why = setup.stop_everywhere(ctx.spec.stop)
     local made, words = done and nil, why
     if done then
-        made, words = made_back(place, node)
+        made, words = copy_back_to_disk(ctx, node)
         done, why = made and true or made, words
     end
     if done then
-        done, why = failover_restored(place, node, sum)
+        done, why = restore_failover_file(ctx, node, sum)
     end
     if done then
-        done, why = setup.stop_everywhere(place.spec.stop)
+        done, why = setup.stop_everywhere(ctx.spec.stop)
     end
     if done then
-        done, why = nothing_came(node, made)
+        done, why = check_sources_unchanged(node, made)
     end
     if done then
-        done, why = shared_folder.forget_use(node, place.service)
+        done, why = shared_folder.unmark_in_use(node, ctx.service)
     end
     if done then
-        done, why = setup.start_all(place.spec.start, node)
-        if done and place.mail then
-            share_restored(place, node) -- for the next migration; whatever comes of it, the service is back
+        done, why = setup.start_all(ctx.spec.start, node)
+        if done and ctx.mail then
+            restore_share_paths(ctx, node) -- prepares the next migration; a failure is harmless
         end
         return done, done and words or why
     end
     if found then
         return done, why .. "; SmarterMail stays STOPPED until this has succeeded, or failover is on again"
     end
-    local is = smartermail_files.failover_text(node, path)
-    so, failed = is == text, nil
-    if not so then
-        so, failed = edits.write(node, path, text)
+    local is = smartermail_files.read_failover_file(node, path)
+    ok, failed = is == text, nil
+    if not ok then
+        ok, failed = edits.write(node, path, text)
     end
-    if so then
-        so, failed = setup.start_all(place.spec.start, node)
+    if ok then
+        ok, failed = setup.start_all(ctx.spec.start, node)
     end
-    return done, ("%s; %s"):format(why, so and "the service runs from the share again" or
+    return done, ("%s; %s"):format(why, ok and "the service runs from the share again" or
         "and the service did not start from the share: " .. tostring(failed))
 end
 
--- Who has started the service by hand since the last copy has new mail on the server's own disk, and it must not
--- stay there when all else is on the share: the next run copies it. One that is started while the file is written
--- may have read the old one or the new one: it is stopped, and where it worked on the old disk, so is the switch.
-local function switched(place)
-    local function nothing_is_new(node)
-        local copied = { system_copy(place) }
-        if place.mail and not together(node, place.spec.mail_folder, place.share) then
-            copied[2] = mail_copy(place, { last = true })
+-- Returns the step that switches the primary to the share. A service that was started by hand since the last copy may
+-- have left new mail on the local disk; the step then fails, and the next run copies that mail. A service that starts
+-- while the file is written may have read either version, so it is stopped, and the switch is reverted if the local
+-- disk has changed.
+local function make_switch_to_share_step(ctx)
+    local function check_disk_unchanged(node)
+        local copied = { make_system_copy_spec(ctx) }
+        if ctx.mail and not are_folders_same_or_nested(node, ctx.spec.mail_folder, ctx.share) then
+            copied[2] = make_mail_copy_spec(ctx, { last = true })
         end
-        return nothing_came(node, copied)
+        return check_sources_unchanged(node, copied)
     end
-    local function write(node, path, text)
-        local done, why = setup.all_out(place.spec.stop)
+    local function write_config_to_use_share(node, path, text)
+        local done, why = setup.is_stopped_elsewhere(ctx.spec.stop)
         if done then
             done, why = edits.write(node, path, text)
         end
         if done then
-            done, why = setup.stop_everywhere(place.spec.stop)
+            done, why = setup.stop_everywhere(ctx.spec.stop)
         end
         if not done then
             return done, why
         end
-        done, why = nothing_is_new(node)
+        done, why = check_disk_unchanged(node)
         local back, failed = true, nil
         if not done then
             back, failed = edits.restore(node, path)
         end
-        return done, back and why or ("%s; and %s can't be set back: %s"):format(why, path, failed)
+        return done, back and why or ("%s; and %s can't be restored: %s"):format(why, path, failed)
     end
-    local function end_copies(node)
-        local done, why = setup.all_out(place.spec.stop)
+    local function mark_switched_to_share(node)
+        local done, why = setup.is_stopped_elsewhere(ctx.spec.stop)
         if done then
-            done, why = nothing_is_new(node)
+            done, why = check_disk_unchanged(node)
         end
         if done then
-            place.is_unswitched = nil
-            done, why = shared_folder.note_use(node, place.service)
+            ctx.is_unswitched = nil
+            done, why = shared_folder.mark_in_use(node, ctx.service)
         end
-        return done, done and "nothing more is copied to the share" or why
+        return done, done and "from now on, no data is copied to the share" or why
     end
-    return failover_step(place, { name = "failover-config", title = "the switch to the share", on = "primary",
-        deadline = 2 * place.spec.copy_deadline + 300,
+    return make_failover_config_step(ctx, { name = "failover-config", title = "switch SmarterMail to the share",
+        on = "primary", deadline = 2 * ctx.spec.copy_deadline + 300,
         undo = function(node, sum)
-            return brought_back(place, node, sum)
-        end }, write, end_copies)
+            return undo_switch_to_share(ctx, node, sum)
+        end }, write_config_to_use_share, mark_switched_to_share)
 end
 
--- Who sets the switch back by hand later finds old mail on the server's own disk, which must not come over the
--- newer on the share. The undo of the switch takes the note away.
-local function use_noted(place)
+-- Returns the step that marks the share as in use. If the failover settings are later switched back by hand, the marker
+-- keeps the old mail on the local disk from being copied over newer mail. Undoing the switch removes it.
+local function make_mark_share_in_use_step(ctx)
     return step {
-        name = "in-use", title = "a note on the share that it is in use", on = "primary", deadline = 120,
+        name = "in-use", title = "record that SmarterMail now uses the share", on = "primary", deadline = 120,
         status = function(node)
-            local used, since = shared_folder.was_used(node, place.service)
+            local used, since = shared_folder.has_in_use_marker(node, ctx.service)
             return used, used and "since " .. since or since
         end,
         plan = function(node)
-            return { ("%s: %s is noted to be in use"):format(node.name, place.service) }
+            return { ("%s: %s is marked as in use"):format(node.name, ctx.service) }
         end,
         run = function(node)
-            return shared_folder.note_use(node, place.service)
+            return shared_folder.mark_in_use(node, ctx.service)
         end,
     }
 end
 
--- ---- Who has the mail --------------------------------------------------------------------------------
-
--- Who serves while the primary does not, or serves from the share already, has what all others are to have.
-local function who_else_serves(place)
-    local used, why = uses_share(place)
+-- Returns the name of another node that has the current data: one that runs SmarterMail while the primary does not, or
+-- runs it from the share. Returns "" if there is none, and nil and the reason on an error.
+local function find_other_node_with_data(ctx)
+    local used, why = uses_share(ctx)
     if used ~= false then
         return used and "" or nil, why
     end
-    local here, unseen = resource.runs(place.spec.mail, place.primary)
+    local here, read_error = resource.is_running(ctx.spec.mail, ctx.primary)
     for _, node in ipairs(here ~= nil and group.nodes or {}) do
-        local there, said = false, nil
-        if node.name ~= place.primary.name then
-            there, said = resource.runs(place.spec.mail, node)
+        local there, detail = false, nil
+        if node.name ~= ctx.primary.name then
+            there, detail = resource.is_running(ctx.spec.mail, node)
         end
         if there == nil then
-            return nil, ("%s: %s"):format(node.name, said or "can't say")
+            return nil, ("%s: %s"):format(node.name, detail or "can't say")
         elseif there then
-            local text, lines, changes = failover_of(place, node)
+            local text, lines, changes = diff_failover_file(ctx, node)
             if not text then
                 return nil, lines
             elseif not here or not changes.IsEnabled and not changes.SharedSystemFilesPath
-                or (json_of(place, node) or {}).uses_share then
+                or (read_json_settings(ctx, node) or {}).uses_share then
                 return node.name
             end
         end
     end
-    return here ~= nil and "" or nil, unseen
+    return here ~= nil and "" or nil, read_error
 end
 
-local function serves_here(place)
-    local primary = place.primary
+local function make_copy_source_check_step(ctx)
+    local primary = ctx.primary
     return step {
-        name = "who-serves", title = primary.name .. " has what is to be on the share", on = "primary", deadline = 300,
+        name = "who-serves", title = primary.name .. " has the data to be copied to the share", on = "primary",
+        deadline = 300,
         status = function()
-            local name, why = who_else_serves(place)
+            local name, why = find_other_node_with_data(ctx)
             return name and name == "", name == "" and "no other server serves" or why or name .. " serves"
         end,
         plan = function()
-            return { "nothing is changed by this" }
+            return { "this step changes nothing" }
         end,
         run = function()
-            local name, why = who_else_serves(place)
-            return false, name and ("SmarterMail serves on %s, and %s comes first in the configuration: mail and "
-                .. "settings would be taken from there. Give %s priority=\"1\", or move the service to %s first")
-                :format(name, primary.name, name, primary.name) or why
+            local name, why = find_other_node_with_data(ctx)
+            return false, name and ("SmarterMail serves on %s, but %s comes first in the configuration, so mail and "
+                .. "settings would be copied from the wrong server. Give %s priority=\"1\", or move the service to %s "
+                .. "first"):format(name, primary.name, name, primary.name) or why
         end,
     }
 end
 
--- ---- What is on the share already ------------------------------------------------------------------
-
--- Is the shared file what Baton has made of the original beside it, by rewriting its paths?
-local function is_rewritten(place, node, path)
-    local was = edits.would_transform(node, path .. ".before-baton", place.rules)
-    local is = was and edits.would_transform(node, path, {})
+-- Returns true if the file on the share is exactly its backup with the paths rewritten.
+local function has_only_paths_rewritten(ctx, node, path)
+    local was = edits.preview_rewrite(node, path .. ".before-baton", ctx.rules)
+    local is = was and edits.preview_rewrite(node, path, {})
     return is and was.sha256_out == is.sha256_in
 end
 
--- The first file on the share that a copy would replace by an older one; "" if there is none; nil and why.
-local function find_newer(place, node)
-    local spec = place.spec
-    local names, why = shared_folder.find_newer(node, place.service, spec.service_folder, "failoverConfig.xml")
+-- Returns the first file on the share that a copy would replace by an older one; "" if there is none; nil on an error.
+local function find_newer_file_on_share(ctx, node)
+    local spec = ctx.spec
+    local names, why = shared_folder.list_newer_files(node, ctx.service, spec.service_folder, "failoverConfig.xml")
     for _, name in ipairs(names or {}) do
-        local path = files.join(node, place.service, name)
-        if not is_rewritten(place, node, path) then
+        local path = files.join(node, ctx.service, name)
+        if not has_only_paths_rewritten(ctx, node, path) then
             return path
         end
     end
-    if names and place.mail and not together(node, spec.mail_folder, place.share) then
-        names, why = shared_folder.find_newer(node, place.share, spec.mail_folder, "Service")
-        return names and (names[1] and files.join(node, place.share, names[1]) or ""), why
+    if names and ctx.mail and not are_folders_same_or_nested(node, spec.mail_folder, ctx.share) then
+        names, why = shared_folder.list_newer_files(node, ctx.share, spec.mail_folder, "Service")
+        return names and (names[1] and files.join(node, ctx.share, names[1]) or ""), why
     end
     return names and "", why
 end
 
--- SmarterMail may work from the share although Baton can't see that in its settings. A copy would then bring stale
--- files over those in use.
-local function check_share_is_free(place, node)
-    local used, why = uses_share(place)
+-- Checks that the share has no foreign or newer data. SmarterMail may use the share although its settings don't show
+-- that, and a copy would then replace live files by stale ones.
+local function check_share_has_no_live_data(ctx, node)
+    local used, why = uses_share(ctx)
     if used ~= false then
         return used, why
     end
-    local advice = "SmarterMail may be using it, so nothing is copied. If it does, there is nothing to set up. If not, "
-        .. "move %s away and run this again"
-    local settings, unread = smartermail_files.with_paths(node, place.service)
+    local advice = "SmarterMail may be using the share, so nothing is copied. If it does, there is nothing to set up. "
+        .. "If not, move %s away and run this again"
+    local settings, unread = smartermail_files.list_system_files(node, ctx.service)
     local are_ours = settings and not settings[1]
     if are_ours == false then
-        are_ours, unread = shared_folder.knows_copies(node, place.service)
+        are_ours, unread = shared_folder.has_earlier_copy_manifest(node, ctx.service)
     end
     if not are_ours then
         return are_ours, are_ours == nil and unread
-            or ("Baton did not bring %s there. " .. advice):format(settings[1], "that folder")
+            or ("Baton did not copy %s to the share. " .. advice):format(settings[1], "that folder")
     end
-    local newer, unseen = find_newer(place, node)
+    local newer, read_error = find_newer_file_on_share(ctx, node)
     if newer ~= "" then
         return newer and false, newer and ("%s is newer than the file on %s. " .. advice):format(newer, node.name, "it")
-            or unseen
+            or read_error
     end
-    return true, "nothing there is newer"
+    return true, "no file on the share is newer"
 end
 
-local function share_is_free(place)
-    local function run(node)
-        return check_share_is_free(place, node)
+local function make_newer_data_check_step(ctx)
+    local function check_no_live_data_on_share(node)
+        return check_share_has_no_live_data(ctx, node)
     end
     return step { name = "share-is-free", title = "the share has no newer data", on = "primary", deadline = 14400,
-        status = run, run = run,
+        status = check_no_live_data_on_share, run = check_no_live_data_on_share,
         plan = function(node)
-            return { select(2, run(node)) }
+            return { select(2, check_no_live_data_on_share(node)) }
         end }
 end
 
 -- ---- The share -----------------------------------------------------------------------------------
 
-local function share_writable(place)
+local function make_share_write_test_step(ctx)
     return step {
-        name = "share", title = place.share .. " can be written", on = "each", deadline = 60,
+        name = "share", title = ctx.share .. " can be written", on = "each", deadline = 60,
         plan = function(node)
-            return { ("%s: a file is written to %s, and removed again"):format(node.name, place.share) }
+            return { ("%s: a file is written to %s, and removed again"):format(node.name, ctx.share) }
         end,
-        status = function(node, signed)
-            if not signed then
-                local _, who, others = shared_folder.is_signed(node, place.share)
+        status = function(node, claimed)
+            if not claimed then
+                local _, who, others = shared_folder.is_claimed(node, ctx.share)
                 if others then
                     return false, who
                 end
-                local used, why = uses_share(place)
+                local used, why = uses_share(ctx)
                 return used, used == false and "not checked yet" or why
             end
-            return shared_folder.is_signed(node, place.share)
+            return shared_folder.is_claimed(node, ctx.share)
         end,
-        run = function(node, signed)
-            if signed then -- it is gone since
-                local so, why = is_the_share(place, node)
-                return so, so == false and why .. " If it is, run with --undo and start again" or why
+        run = function(node, claimed)
+            if claimed then -- an earlier run locked the share, and the claim file is missing now
+                local ok, why = verify_share_mounted(ctx, node)
+                return ok, ok == false and why .. " If it is mounted, run with --undo and start again" or why
             end
-            local done, why = shared_folder.sign(node, place.share, place.primary)
+            local done, why = shared_folder.claim(node, ctx.share, ctx.primary)
             return done, done and "the test file was written" or why, done and "signed" or nil
         end,
         undo = function(node)
-            if node.name ~= place.primary.name then
-                return true, "nothing is left there"
+            if node.name ~= ctx.primary.name then
+                return true, "nothing to undo on this server"
             end
-            return shared_folder.unsign(node, place.share)
+            return shared_folder.release_claim(node, ctx.share)
         end,
     }
 end
 
-local function service_folder(place)
-    local spec, service = place.spec, place.service
+local function make_service_folder_step(ctx)
+    local spec, service = ctx.spec, ctx.service
     return step {
         name = "service-folder", title = "the shared Service folder", on = "primary", deadline = 120,
         status = function(node)
-            return shared_folder.is_there(node, service, spec.service_folder)
+            return shared_folder.exists_with_same_owner(node, service, spec.service_folder)
         end,
         plan = function(node)
-            local lines = { ("%s: %s is made"):format(node.name, service) }
+            local lines = { ("%s: %s is created"):format(node.name, service) }
             if spec.grant then
-                for _, account in ipairs(smartermail_files.list { spec.grant }) do
+                for _, account in ipairs(tables.split_at_commas(spec.grant)) do
                     lines[#lines + 1] = ("%s: %s may write %s"):format(node.name, account, service)
                 end
             elseif not remote.is_windows(node) then
@@ -795,46 +802,46 @@ local function service_folder(place)
             return lines
         end,
         run = function(node)
-            local done, why = onto_the_share(place, node, function()
-                return shared_folder.make(node, service, { like = spec.service_folder, grant = spec.grant })
+            local done, why = run_on_verified_share(ctx, node, function()
+                return shared_folder.create(node, service, { like = spec.service_folder, grant = spec.grant })
             end)
             return done, why or "made"
         end,
         undo = function(node)
-            return shared_folder.drop(node, service)
+            return shared_folder.remove_if_empty(node, service)
         end,
     }
 end
 
 -- ---- Copies --------------------------------------------------------------------------------------
 
-local function system_copied(place)
-    local copy = system_copy(place)
+local function make_system_copy_step(ctx)
+    local copy = make_system_copy_spec(ctx)
     return step {
-        name = "system-files", title = "system files to the share", on = "primary",
-        deadline = place.spec.copy_deadline + 60,
+        name = "system-files", title = "copy the system files to the share", on = "primary",
+        deadline = ctx.spec.copy_deadline + 60,
         status = function()
-            return uses_share(place)
+            return uses_share(ctx)
         end,
         plan = function(node)
-            return { copies.line(node, copy) }
+            return { copies.get_backend(node).describe(node, copy) }
         end,
         run = function(node)
-            return copied_unless_used(place, node, copy)
+            return copy_to_share_unless_in_use(ctx, node, copy)
         end,
         undo = function(node)
-            return copies.forget(node, copy, place.share)
+            return copies.remove_state_on_both_sides(node, copy, ctx.share)
         end,
     }
 end
 
--- The last pass is made anew in each run until the switch, as the service may have been started meanwhile; the
--- others are there to make it short, and to say before the downtime what is wrong.
-local function mail_pass(place, name, title)
-    local spec, share, first, last = place.spec, place.share, name == "mail-first", name == "mail-final"
-    local copy = mail_copy(place, { last = last })
-    local function how_they_lie(node)
-        local how = together(node, spec.mail_folder, share)
+-- Returns a step that copies the mail data. The final pass is repeated in each run until the switch, because the
+-- service may have run in between. The earlier passes shorten it, and reveal errors before the downtime.
+local function make_mail_copy_step(ctx, name, title)
+    local spec, share, first, last = ctx.spec, ctx.share, name == "mail-first", name == "mail-final"
+    local copy = make_mail_copy_spec(ctx, { last = last })
+    local function check_mail_and_share_overlap(node)
+        local how = are_folders_same_or_nested(node, spec.mail_folder, share)
         if how == "nested" then
             return how, ("mail_folder, %s, and the share, %s, overlap: correct one of them")
                 :format(spec.mail_folder, share)
@@ -844,22 +851,22 @@ local function mail_pass(place, name, title)
     return step {
         name = name, title = title, on = "primary", deadline = spec.copy_deadline + 120,
         status = function(node, copied)
-            local how, why = how_they_lie(node)
+            local how, why = check_mail_and_share_overlap(node)
             if how then
                 return how == "same" or nil, why
-            elseif copied and not last and (first or resource.runs(spec.mail, node) ~= true) then
-                return true, "copied before"
-            elseif not first and not last and place.copied_in and place.copied_in < SHORT then
-                return true, "little can be new: the first copy was short"
+            elseif copied and not last and (first or resource.is_running(spec.mail, node) ~= true) then
+                return true, "the mail was copied in an earlier run"
+            elseif not first and not last and ctx.copied_in and ctx.copied_in < SHORT_COPY_SECONDS then
+                return true, "no second copy of the mail is needed: the first one was quick"
             end
-            return uses_share(place)
+            return uses_share(ctx)
         end,
         plan = function(node)
-            local how, why = how_they_lie(node)
+            local how, why = check_mail_and_share_overlap(node)
             if how then
                 error(why, 0)
             end
-            local lines = { copies.line(node, copy) }
+            local lines = { copies.get_backend(node).describe(node, copy) }
             if last then
                 lines[2] = ("%s: files deleted from %s are moved to .baton-replaced on %s"):format(node.name,
                     spec.mail_folder, share)
@@ -868,55 +875,55 @@ local function mail_pass(place, name, title)
         end,
         run = function(node)
             local began = now()
-            local done, why = copied_unless_used(place, node, copy)
-            place.copied_in = now() - began
+            local done, why = copy_to_share_unless_in_use(ctx, node, copy)
+            ctx.copied_in = now() - began
             return done, why, done and "copied" or nil
         end,
         undo = first and function(node)
-            return copies.forget(node, copy, place.share)
+            return copies.remove_state_on_both_sides(node, copy, ctx.share)
         end or nil,
     }
 end
 
 -- ---- Paths ---------------------------------------------------------------------------------------
 
--- Paths to folders that no copy takes to the share, and the same as lines of a plan; nil and why. Until the
--- system files are used there, what will be on the share is what is here.
-local function elsewhere(place, node)
-    local shared, why = uses_share(place)
+-- Returns the paths in the system files that lead to folders which are not copied to the share, and the same as lines
+-- for a dry run; nil and the reason on an error. Before the switch it reads the local system files.
+local function find_uncopied_paths(ctx, node)
+    local shared, why = uses_share(ctx)
     if shared == nil then
         return nil, why
     end
     local paths, lines = {}, {}
-    -- What has an old path now was written since, and nobody brings its data.
-    local rules = shared and smartermail_files.rules { old_paths = {}, local_paths = place.spec.local_paths }
-        or place.rules
-    local done, failed = for_files(node, shared and place.service or place.spec.service_folder, function(path)
-        local counts, wrong = edits.would_transform(node, path, rules)
-        local own, unseen = nil, nil
+    -- Once SmarterMail uses the share, a remaining local path is new, and no copy will move its data.
+    local rules = shared and smartermail_files.make_path_rules { old_paths = {}, local_paths = ctx.spec.local_paths }
+        or ctx.rules
+    local done, failed = for_each_system_file(node, shared and ctx.service or ctx.spec.service_folder, function(path)
+        local counts, wrong = edits.preview_rewrite(node, path, rules)
+        local own, read_error = nil, nil
         if counts then
-            own, unseen = smartermail_files.own_folders(node, counts.drives, place.spec.service_folder)
+            own, read_error = smartermail_files.find_local_folders(node, counts.drives, ctx.spec.service_folder)
         end
-        local left_out = files.join(node, place.spec.mail_folder, "Service") -- on the share that is for settings
-        local inside = own and not shared and edits.would_transform(node, path,
-            { { from = left_out, to = place.share } })
+        local left_out = files.join(node, ctx.spec.mail_folder, "Service") -- skipped: the share has its own Service
+        local inside = own and not shared and edits.preview_rewrite(node, path,
+            { { from = left_out, to = ctx.share } })
         if inside and inside.replaced > 0 then
             own[#own + 1] = left_out
         end
         for _, one in ipairs(own or {}) do
             paths[#paths + 1] = one
-            lines[#lines + 1] = ("%s: %s: %s is not brought to the share"):format(node.name, path, one)
+            lines[#lines + 1] = ("%s: %s: %s is not copied to the share"):format(node.name, path, one)
         end
-        return own and true, wrong or unseen
+        return own and true, wrong or read_error
     end)
-    for _, old in ipairs(done and not shared and place.spec.old_paths or {}) do
-        local same = together(node, old, place.spec.mail_folder) == "same"
-        local name, unseen = "", nil
+    for _, old in ipairs(done and not shared and ctx.spec.old_paths or {}) do
+        local same = are_folders_same_or_nested(node, old, ctx.spec.mail_folder) == "same"
+        local name, read_error = "", nil
         if not same then
-            name, unseen = shared_folder.lacks(node, place.share, old)
+            name, read_error = shared_folder.find_first_missing_file(node, ctx.share, old)
         end
         if not name then
-            return nil, unseen
+            return nil, read_error
         elseif name ~= "" then
             paths[#paths + 1] = files.join(node, old, name)
             lines[#lines + 1] = ("%s: %s: %s is not on the share: copy it there"):format(node.name, old, name)
@@ -925,55 +932,56 @@ local function elsewhere(place, node)
     return done and paths, done and lines or failed
 end
 
--- Looks only, and ends the run where a person has to decide: mail that stays on one server's disk is gone
--- for its users when that server is.
-local function nothing_elsewhere(place, name, title)
+-- Returns a step that changes nothing, and fails if a path leads to a folder that is not copied. Mail that stays on one
+-- server's local disk would be unavailable whenever that server is down.
+local function make_uncopied_paths_check_step(ctx, name, title)
     return step {
         name = name, title = title, on = "primary", deadline = 7200,
         status = function(node)
-            local paths, why = elsewhere(place, node)
+            local paths, why = find_uncopied_paths(ctx, node)
             if not paths then
                 return nil, why
             end
-            return #paths == 0, #paths == 0 and "no path leads to another disk" or table.concat(paths, ", ")
+            return #paths == 0, #paths == 0 and "no configured path is on an uncopied disk" or table.concat(paths, ", ")
         end,
         plan = function(node)
-            local paths, lines = elsewhere(place, node)
+            local paths, lines = find_uncopied_paths(ctx, node)
             if not paths then
                 error(lines, 0)
             end
             return lines
         end,
         run = function(node)
-            local paths, why = elsewhere(place, node)
+            local paths, why = find_uncopied_paths(ctx, node)
             if not paths then
                 return nil, why
             end
-            local folder = place.in_use and place.share or place.spec.mail_folder
+            local folder = ctx.in_use and ctx.share or ctx.spec.mail_folder
             return false, ("%s: %s"):format(table.concat(paths, ", "),
-                smartermail_files.own_disk_advice(paths, folder))
+                smartermail_files.format_local_path_advice(paths, folder))
         end,
     }
 end
 
-local function paths_rewritten(place)
-    local service = place.service
+local function make_path_rewrite_step(ctx)
+    local service = ctx.service
     return step {
-        name = "paths", title = "old paths in the shared system files", on = "primary", deadline = 7200,
+        name = "paths", title = "rewrite old paths in the shared system files", on = "primary", deadline = 7200,
         status = function(node)
-            local so, why = has_settings(place, node)
-            if not so then
-                return so, why
+            local ok, why = share_has_system_files(ctx, node)
+            if not ok then
+                return ok, why
             end
-            local lines, failed = paths_left(place, node, service)
+            local lines, failed = list_files_with_old_paths(ctx, node, service)
             if not lines then
                 return nil, failed
             end
-            return #lines == 0, #lines == 0 and "no old path is left" or table.concat(lines, "; ")
+            return #lines == 0, #lines == 0 and "no file still names a pre-migration path" or table.concat(lines, "; ")
         end,
         plan = function(node)
-            -- Before the copy: what will be there is what is here.
-            local lines, why = paths_left(place, node, uses_share(place) and service or place.spec.service_folder)
+            -- For a dry run before the copy, scan the local system files instead of those on the share.
+            local lines, why = list_files_with_old_paths(ctx, node,
+                uses_share(ctx) and service or ctx.spec.service_folder)
             if not lines then
                 error(why, 0)
             end
@@ -981,9 +989,9 @@ local function paths_rewritten(place)
         end,
         run = function(node)
             local count, changed = 0, 0
-            local done, why = onto_the_share(place, node, function()
-                return for_files(node, service, function(path)
-                    local counts, failed = edits.transform(node, path, place.rules)
+            local done, why = run_on_verified_share(ctx, node, function()
+                return for_each_system_file(node, service, function(path)
+                    local counts, failed = edits.rewrite_paths(node, path, ctx.rules)
                     if counts and counts.replaced > 0 then
                         count, changed = count + counts.replaced, changed + 1
                     end
@@ -995,196 +1003,200 @@ local function paths_rewritten(place)
     }
 end
 
--- What copies have moved aside in a folder, for `baton migrate --clean`.
-local function cleaned(name, folder)
+-- Returns a step of `baton migrate --clean` that removes .baton-replaced in a folder.
+local function make_backup_cleanup_step(name, folder)
     return step {
-        name = name, title = "what was replaced in " .. folder, on = "primary", deadline = 86400,
+        name = name, title = "replaced files in " .. folder, on = "primary", deadline = 86400,
         status = function(node)
-            local words, why = copies.replaced(node, folder)
+            local words, why = copies.get_backend(node).measure_replaced_files(node, folder)
             if not words then
                 return nil, why
             end
-            return words == "", words == "" and "there is nothing" or words
+            return words == "", words == "" and "no replaced files" or words
         end,
         plan = function(node)
-            local words, why = copies.replaced(node, folder)
+            local words, why = copies.get_backend(node).measure_replaced_files(node, folder)
             return { ("%s: %s: removed: %s"):format(node.name, folder, words or why) }
         end,
         run = function(node)
-            return copies.clean(node, folder)
+            return copies.get_backend(node).remove_replaced_files(node, folder)
         end,
     }
 end
 
--- ---- People --------------------------------------------------------------------------------------
+-- ---- Manual steps --------------------------------------------------------------------------------
 
--- False, with the reason, if a person has to change the failover settings of a node. If `trusts`, settings that Baton
--- can't read count as right.
-local function needs_nobody(place, trusts)
+-- Returns false and the reason if the administrator has to change the JSON failover settings of a node. If
+-- `trust_unreadable` is true, settings that Baton can't interpret count as correct.
+local function check_json_enables_failover(ctx, trust_unreadable)
     for _, node in ipairs(group.nodes) do
-        local found, why = json_of(place, node ~= place.primary and node or nil)
+        local found, why = read_json_settings(ctx, node ~= ctx.primary and node or nil)
         if not found then
             return found == false or nil, why or "Baton writes failoverConfig.xml"
         elseif found.lines and found.lines[1] then
             return false, ("%s: %s: %s"):format(node.name, found.path, table.concat(found.lines, "; "))
-        elseif not found.lines and not trusts then
+        elseif not found.lines and not trust_unreadable then
             return false, node.name .. " has JSON settings, and no failover settings that Baton can read"
         end
     end
     return true, "failover is on"
 end
 
--- Asked before the downtime, which would otherwise last until the administrator has found out.
-local function switch_is_known(place)
+-- Returns the step that warns about JSON settings. It comes before the downtime, so that the administrator can first
+-- find out how to turn failover on.
+local function make_json_config_warning_step(ctx)
     return step {
-        name = "json-settings", title = "who turns failover on", question = true, deadline = 120,
-        human = "This SmarterMail has JSON settings. The format of its failover settings is not documented, so Baton "
-            .. "does not write them.\nYou will be asked to turn failover on by hand, while SmarterMail is stopped. "
-            .. "Find out how in SmarterTools' guide for your version, and go on only then.",
-        status = function() return needs_nobody(place) end,
+        name = "json-settings", title = "find out how to turn failover on", question = true, deadline = 120,
+        instructions = "This SmarterMail has JSON settings. The format of its failover settings is not documented, so "
+            .. "Baton does not write them.\nYou will be asked to turn failover on by hand, while SmarterMail is "
+            .. "stopped. Find out how in SmarterTools' guide for your version, and go on only then.",
+        status = function() return check_json_enables_failover(ctx) end,
     }
 end
 
-local function switched_by_hand(place)
+local function make_enable_failover_prompt(ctx)
     return step {
         name = "failover-by-hand", title = "failover is turned on", question = true, deadline = 120,
-        human = ("On each server, turn failover on as SmarterTools' guide for your version says. The system files are "
-            .. "in %s, and the clients' address is %s.\nDo not start SmarterMail: it stays stopped until you go on.")
-            :format(place.service, place.address or "the floating address"),
-        status = function() return needs_nobody(place) end,
+        instructions = ("On each server, turn failover on as SmarterTools' guide for your version says. The system "
+            .. "files are in %s, and the clients' address is %s.\n"
+            .. "Do not start SmarterMail: it stays stopped until you go on.")
+            :format(ctx.service, ctx.address or "the floating address"),
+        status = function() return check_json_enables_failover(ctx) end,
     }
 end
 
--- Until the settings are changed, a start would write new mail to the old disk, from which nothing is copied any more.
-local function awaits_person(place)
-    local found = not place.is_switch_checked and json_of(place)
-    if found ~= false and not (found or {}).uses_share and is_switched(place) ~= false and not place.is_unswitched then
-        return "it stays STOPPED until you have turned failover on, and run this again"
+-- Returns a reason not to start the service while the JSON failover settings are unchanged: it would write new mail to
+-- the local disk, which is no longer copied.
+local function veto_start_until_share_used(ctx)
+    local found = not ctx.is_switch_checked and read_json_settings(ctx)
+    if found ~= false and not (found or {}).uses_share and is_switched_to_share(ctx) ~= false
+        and not ctx.is_unswitched then
+        return "SmarterMail stays STOPPED until you have turned failover on, and run this again"
     end
 end
 
--- After an undo that has failed, the old disk may have only a part of what is on the share.
-local function is_half_undone(place)
-    local found = json_of(place)
-    if found and found.lines and not found.uses_share and is_switched(place) ~= false then
-        return "it is not started: failover is off, and the share may have newer data"
+-- Returns a reason not to start the service after a failed undo: the local disk may have only part of the share's data.
+local function veto_start_after_failed_undo(ctx)
+    local found = read_json_settings(ctx)
+    if found and found.lines and not found.uses_share and is_switched_to_share(ctx) ~= false then
+        return "SmarterMail is not started: failover is off, and the share may have newer data"
     end
 end
 
--- A process that was started before the settings were changed still works from the old disk.
-local function check_stopped_since_copy(place, node)
-    local copied, why = shared_folder.knows_copies(node, place.service)
+-- Checks that the service is stopped: a process started before the settings were changed would use the local disk.
+local function check_stopped_since_copy(ctx, node)
+    local copied, why = shared_folder.has_earlier_copy_manifest(node, ctx.service)
     if not copied then
         return copied == false or nil, why
     end
-    local runs, unseen = resource.runs(place.spec.mail, node)
+    local runs, read_error = resource.is_running(ctx.spec.mail, node)
     if runs then
         return false, ("SmarterMail runs on %s, and may have read its old settings. Stop it, and run this again")
             :format(node.name)
     end
-    return runs == false or nil, unseen or "it is stopped"
+    return runs == false or nil, read_error or "SmarterMail is stopped"
 end
 
-local function switch_checked(place)
+local function make_old_disk_check_step(ctx)
     return step {
-        name = "failover-checked", title = "the old disk has nothing new", on = "primary", deadline = 900,
+        name = "failover-checked", title = "all data of the old disk is on the share", on = "primary", deadline = 900,
         status = function(_, checked)
-            place.is_switch_checked = checked == "checked" or json_of(place) == false
-            return place.is_switch_checked, "nothing is left to check"
+            ctx.is_switch_checked = checked == "checked" or read_json_settings(ctx) == false
+            return ctx.is_switch_checked, "the old disk needs no further check"
         end,
-        plan = function() return { "nothing is changed by this" } end,
+        plan = function() return { "this step changes nothing" } end,
         run = function(node)
-            local done, why = needs_nobody(place, true)
+            local done, why = check_json_enables_failover(ctx, true)
             if done then
-                done, why = check_stopped_since_copy(place, node)
+                done, why = check_stopped_since_copy(ctx, node)
             end
-            if done and place.mail and mail_was_brought(place) then
-                done, why = copies.is_unchanged(node, mail_copy(place, { last = true }))
+            if done and ctx.mail and was_mail_copied(ctx) then
+                done, why = copies.get_backend(node).is_unchanged(node, make_mail_copy_spec(ctx, { last = true }))
                 why = done ~= false and why or ("SmarterMail has written to %s since the last copy (%s). To copy that "
-                    .. "too, %sdelete %s and run this again"):format(place.spec.mail_folder, why,
-                    (json_of(place) or {}).lines and "turn failover off, " or "",
-                    files.join(node, place.service, shared_folder.IN_USE))
+                    .. "too, %sdelete %s and run this again"):format(ctx.spec.mail_folder, why,
+                    (read_json_settings(ctx) or {}).lines and "turn failover off, " or "",
+                    files.join(node, ctx.service, shared_folder.IN_USE))
             end
-            place.is_switch_checked = done
+            ctx.is_switch_checked = done
             return done, why, done and "checked" or nil
         end,
     }
 end
 
-local function downtime(place)
-    return setup.by_hand {
+local function make_downtime_prompt_step(ctx)
+    return setup.make_manual_step {
         name = "downtime", title = "the downtime begins",
-        human = ("From the next step on nobody can send or read mail, until %s serves: for as long as one more "
-            .. "copy of what is new takes.\nInform your users, then confirm this step.")
-            :format(place.primary.name),
+        instructions = ("From the next step on, nobody can send or read mail until SmarterMail runs on %s again. That "
+            .. "takes as long as one more copy of the new mail.\nInform your users, then confirm this step.")
+            :format(ctx.primary.name),
     }
 end
 
-local function licence(place, node, verb, after)
-    return setup.by_hand {
-        name = "licence-" .. (node == place.primary and "primary" or "standby"), title = "the licence on " .. node.name,
-        human = ("Sign in to SmarterMail's web interface on %s as the system administrator, and %s the Enterprise "
-            .. "key there:\nSettings, Activation, Licensing."):format(node.name, verb),
+local function make_licence_activation_step(ctx, node, verb, after)
+    return setup.make_manual_step {
+        name = "licence-" .. (node == ctx.primary and "primary" or "standby"), title = "the licence on " .. node.name,
+        instructions = ("Sign in to SmarterMail's web interface on %s as the system administrator, and %s the "
+            .. "Enterprise key there:\nSettings, Activation, Licensing."):format(node.name, verb),
         after = after,
     }
 end
 
-local function paths_seen(place)
-    local standby = place.standby
-    return setup.by_hand {
+local function make_path_review_step(ctx)
+    local standby = ctx.standby
+    return setup.make_manual_step {
         name = "paths-seen", title = "the paths on " .. standby.name,
-        human = ("In SmarterMail's web interface on %s, see that domains and settings are there, and that their paths "
-            .. "are on %s."):format(standby.name, place.share),
+        instructions = ("In SmarterMail's web interface on %s, check that the domains and settings are present, and "
+            .. "that their paths are on %s."):format(standby.name, ctx.share),
         status = function()
-            local moved, words = has_moved(place)
+            local moved, words = is_running_from_share(ctx)
             if moved then
                 return true, words
             end
-            local runs, why = resource.runs(place.spec.mail, standby)
+            local runs, why = resource.is_running(ctx.spec.mail, standby)
             if not runs then
                 return runs, why
             end
-            return has_settings(place, standby)
+            return share_has_system_files(ctx, standby)
         end,
     }
 end
 
-local function queue_seen(place)
-    local share, primary = place.share, place.primary
-    return setup.by_hand {
-        name = "queue-seen", title = "old mail that waits on the share", after = "mail-first",
-        human = ("Before this migration there was mail in %s that waited to be sent. Whoever serves from there "
-            .. "sends it, maybe once more.\nLook through that folder, and remove what was sent.")
+local function make_queue_review_step(ctx)
+    local share, primary = ctx.share, ctx.primary
+    return setup.make_manual_step {
+        name = "queue-seen", title = "review old queued mail on the share", after = "mail-first",
+        instructions = ("Before this migration there was mail in %s that waited to be sent. SmarterMail will send it, "
+            .. "possibly for the second time.\nLook through that folder, and remove the mail that was already sent.")
             :format(files.join(primary, share, QUEUE)),
         status = function()
-            return shared_folder.nothing_waits(primary, share, QUEUE)
+            return shared_folder.has_no_old_queued_mail(primary, share, QUEUE)
         end,
     }
 end
 
-local function ports_bound(place)
-    local address, primary = place.address, place.primary
-    return setup.by_hand {
+local function make_port_binding_step(ctx)
+    local address, primary = ctx.address, ctx.primary
+    return setup.make_manual_step {
         name = "bindings", title = "the ports on " .. primary.name,
-        human = ("In SmarterMail's web interface: Settings, Bindings, IP Address. Bind all ports to %s, and none to "
-            .. "any other address."):format(address or "the floating address"),
+        instructions = ("In SmarterMail's web interface: Settings, Bindings, IP Address. Bind all ports to %s, and "
+            .. "none to any other address."):format(address or "the floating address"),
         status = address and function()
-            return bindings.ports_are_bound(primary, place.spec.ports)
+            return bindings.ports_use_only_floating_ip(primary, ctx.spec.ports)
         end or nil,
     }
 end
 
-local function sites_bound(place)
-    local address = place.address
-    return setup.by_hand {
+local function make_iis_binding_step(ctx)
+    local address = ctx.address
+    return setup.make_manual_step {
         name = "iis", title = "the IIS bindings",
-        human = ("In IIS Manager on each server: Sites, SmarterMail, Bindings. Bind the site to %s.")
+        instructions = ("In IIS Manager on each server: Sites, SmarterMail, Bindings. Bind the site to %s.")
             :format(address or "the floating address"),
         status = address and function()
             for _, node in ipairs(group.nodes) do
-                local so, detail = bindings.sites_are_bound(node)
-                if not so then
-                    return so, ("%s: %s"):format(node.name, detail)
+                local ok, detail = bindings.sites_use_only_floating_ip(node)
+                if not ok then
+                    return ok, ("%s: %s"):format(node.name, detail)
                 end
             end
             return true, "all are bound to " .. address
@@ -1192,34 +1204,31 @@ local function sites_bound(place)
     }
 end
 
--- ---- All -----------------------------------------------------------------------------------------
+-- ---- The lists of steps --------------------------------------------------------------------------
 
--- The service on the standby once, for its licence; then where it belongs.
-local function ending(place, parts, list)
-    local primary, standby = place.primary, place.standby
-    local function unless()
-        return has_moved(place)
-    end
+-- Appends the final steps: the service is started on the standby, to activate its licence, and then on the primary.
+local function append_final_steps(ctx, add_start_and_stop_lists, list)
+    local primary, standby = ctx.primary, ctx.standby
     local more = {
-        setup.started(parts { name = "start-standby", title = "SmarterMail on " .. standby.name, node = standby,
-            unless = unless, back = primary }),
-        paths_seen(place),
-        licence(place, standby, "activate", "paths-seen"),
-        setup.stopped(parts { name = "stop-standby", title = "SmarterMail stopped again", on = "standbys",
-            after = "start-standby", undo_until = "start-primary", unbroken = true }),
-        setup.started(parts { name = "start-primary", title = "SmarterMail on " .. primary.name, node = primary,
-            after = "start-standby", unbroken = true, stays = function() return is_half_undone(place) end }),
-        licence(place, primary, "re-activate", "start-primary"),
-        ports_bound(place),
-        place.spec.web and sites_bound(place) or nil,
+        setup.make_start_step(add_start_and_stop_lists { name = "start-standby",
+            title = "SmarterMail on " .. standby.name,
+            node = standby, unless = function() return is_running_from_share(ctx) end, back = primary }),
+        make_path_review_step(ctx),
+        make_licence_activation_step(ctx, standby, "activate", "paths-seen"),
+        setup.make_stop_step(add_start_and_stop_lists { name = "stop-standby", title = "SmarterMail stopped again",
+            on = "standbys", after = "start-standby", undo_until = "start-primary", uninterruptible = true }),
+        setup.make_start_step(add_start_and_stop_lists { name = "start-primary",
+            title = "SmarterMail on " .. primary.name,
+            node = primary, after = "start-standby", uninterruptible = true,
+            start_veto = function() return veto_start_after_failed_undo(ctx) end }),
+        make_licence_activation_step(ctx, primary, "re-activate", "start-primary"),
+        make_port_binding_step(ctx),
+        ctx.spec.web and make_iis_binding_step(ctx) or nil,
     }
-    for _, one in ipairs(more) do
-        list[#list + 1] = one
-    end
-    return list
+    return table.move(more, 1, #more, #list + 1, list)
 end
 
---- The steps of `init`, `migrate` and `migrate --clean`. None if the group has no share or fewer than two nodes.
+--- Returns the steps of `init`, `migrate` and `migrate --clean`; none if the group has no share or only one node.
 ---@param spec SmarterMailSetup
 ---@return { init: Step[]?, migrate: Step[]?, clean: Step[]? }
 function smartermail_setup.steps(spec)
@@ -1227,72 +1236,73 @@ function smartermail_setup.steps(spec)
     if not group.share or not standby then
         return {}
     end
-    spec.stop, spec.deadline = setup.stop_order(spec.start), 0
+    spec.stop, spec.deadline = setup.sort_into_stop_order(spec.start), 0
     for _, r in ipairs(spec.start) do
         spec.deadline = spec.deadline + math.max(r.start_timeout or resource.DEFAULT_TIMEOUT,
             r.stop_timeout or resource.DEFAULT_TIMEOUT)
     end
-    local function new_place(mail)
+    local function new_context(mail)
         return {
-            failover_file = smartermail_files.xml_path(primary, spec),
-            spec = spec, share = group.share, service = smartermail_files.shared_folder(primary), mail = mail,
-            rules = smartermail_files.rules(spec), primary = primary, standby = standby,
-            address = bindings.addresses(),
+            failover_file = smartermail_files.failover_xml_path(primary, spec),
+            spec = spec, share = group.share, service = smartermail_files.shared_service_path(primary), mail = mail,
+            rules = smartermail_files.make_path_rules(spec), primary = primary, standby = standby,
+            address = bindings.format_floating_ips(),
         }
     end
-    local function parts(fields)
+    local function add_start_and_stop_lists(fields)
         fields.start, fields.stop, fields.deadline = spec.start, spec.stop, spec.deadline
         return fields
     end
-    local function stopped(place, name, on)
-        return setup.stopped(parts { name = name, title = "SmarterMail stopped", on = on,
+    local function make_stop_step(ctx, name, on)
+        return setup.make_stop_step(add_start_and_stop_lists { name = name, title = "SmarterMail stopped", on = on,
             undo_until = on ~= "standbys" and "start-primary" or nil,
-            unless = function() return uses_share(place) end, stays = function() return awaits_person(place) end })
+            unless = function() return uses_share(ctx) end,
+            start_veto = function() return veto_start_until_share_used(ctx) end })
     end
-    local all, settings = new_place(true), new_place(false)
+    local all, settings = new_context(true), new_context(false)
     return {
-        init = ending(settings, parts, {
-            serves_here(settings),
-            share_is_free(settings),
-            switch_is_known(settings),
-            share_writable(settings),
-            service_folder(settings),
-            stopped(settings, "stop", "each"),
-            system_copied(settings),
-            failover_copied(settings),
-            switched(settings),
-            use_noted(settings),
-            switched_by_hand(settings),
-            switch_checked(settings),
+        init = append_final_steps(settings, add_start_and_stop_lists, {
+            make_copy_source_check_step(settings),
+            make_newer_data_check_step(settings),
+            make_json_config_warning_step(settings),
+            make_share_write_test_step(settings),
+            make_service_folder_step(settings),
+            make_stop_step(settings, "stop", "each"),
+            make_system_copy_step(settings),
+            make_standby_config_step(settings),
+            make_switch_to_share_step(settings),
+            make_mark_share_in_use_step(settings),
+            make_enable_failover_prompt(settings),
+            make_old_disk_check_step(settings),
         }),
-        migrate = ending(all, parts, {
-            serves_here(all),
-            share_is_free(all),
-            switch_is_known(all),
-            nothing_elsewhere(all, "other-disks", "all mail is in the copied folders"),
-            share_writable(all),
-            service_folder(all),
-            stopped(all, "stop-standbys", "standbys"),
-            mail_pass(all, "mail-first", "mail data to the share, while mail goes on"),
-            queue_seen(all),
-            mail_pass(all, "mail-second", "mail that arrived meanwhile"),
-            downtime(all),
-            stopped(all, "stop-primary", "primary"),
-            mail_pass(all, "mail-final", "the rest of the mail data, and a check of all files"),
-            system_copied(all),
-            paths_rewritten(all),
-            nothing_elsewhere(all, "own-disks", "all paths are on the share"),
-            failover_copied(all),
-            switched(all),
-            use_noted(all),
-            switched_by_hand(all),
-            switch_checked(all),
+        migrate = append_final_steps(all, add_start_and_stop_lists, {
+            make_copy_source_check_step(all),
+            make_newer_data_check_step(all),
+            make_json_config_warning_step(all),
+            make_uncopied_paths_check_step(all, "other-disks", "all mail is in the copied folders"),
+            make_share_write_test_step(all),
+            make_service_folder_step(all),
+            make_stop_step(all, "stop-standbys", "standbys"),
+            make_mail_copy_step(all, "mail-first", "copy the mail to the share while the service runs"),
+            make_queue_review_step(all),
+            make_mail_copy_step(all, "mail-second", "copy the mail that arrived meanwhile"),
+            make_downtime_prompt_step(all),
+            make_stop_step(all, "stop-primary", "primary"),
+            make_mail_copy_step(all, "mail-final", "copy the rest of the mail, and check all files"),
+            make_system_copy_step(all),
+            make_path_rewrite_step(all),
+            make_uncopied_paths_check_step(all, "own-disks", "all SmarterMail data paths are on the share"),
+            make_standby_config_step(all),
+            make_switch_to_share_step(all),
+            make_mark_share_in_use_step(all),
+            make_enable_failover_prompt(all),
+            make_old_disk_check_step(all),
         }),
         clean = {
-            cleaned("share", all.share),
-            cleaned("settings", all.service),
-            cleaned("old-mail", spec.mail_folder),
-            cleaned("old-settings", spec.service_folder),
+            make_backup_cleanup_step("share", all.share),
+            make_backup_cleanup_step("settings", all.service),
+            make_backup_cleanup_step("old-mail", spec.mail_folder),
+            make_backup_cleanup_step("old-settings", spec.service_folder),
         },
     }
 end

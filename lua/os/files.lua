@@ -1,29 +1,44 @@
---- Reads files and lists folders on nodes.
+--- Reads files and lists directories on Linux and Windows nodes.
+--
+-- On Linux the scripts run as the owner of the path (remote.shell_as_owner). On Windows bytes are transferred in
+-- base64, so that no code page conversion changes them.
 
-local linux_files   = require "linux_files"
-local remote        = require "remote"
-local windows_files = require "windows_files"
+local cross_platform = require "cross_platform"
+local powershell     = require "powershell"
+local remote         = require "remote"
+local tables         = require "tables"
 
 local files = {}
 
-local WHOLE_MAX = 1 << 20 -- bytes of a file that is read whole
-local MISSING = { [3] = true }
+local WHOLE_MAX = 1 << 20 -- size limit of files.read, in bytes
+local OUT_MAX = 1 << 20
+
+-- Prints the file's size on one line, followed by the requested bytes. All four scripts exit with 3 for a missing path.
+local READ = [[
+[ -e "$1" ] || exit 3
+stat -L -c %s -- "$1" && exec dd if="$1" bs=65536 skip="$2" count="$3" iflag=fullblock status=none]]
+local WIN_READ = script_file "windows_files/piece.ps1"
+local LIST = [[
+[ -d "$1" ] || exit 3
+exec find "$1/" -mindepth 1 -maxdepth 1 -type f -printf '%f\0']]
+local WIN_LIST = [[
+try { $list = [IO.Directory]::GetFiles($args[0]) } catch [IO.DirectoryNotFoundException] { exit 3 }
+foreach ($file in $list) { Write-Output ([IO.Path]::GetFileName($file)) }]]
 
 local is_windows = remote.is_windows
 
-local function of(node)
-    return is_windows(node) and windows_files or linux_files
+--- Returns the number of bytes that are read or written at once. On Windows their base64 must fit into the output of
+--- one request (1 MiB). About five copies of a piece are in memory at once, and a policy has 4 MiB in all.
+function files.get_transfer_chunk_size(node)
+    return (is_windows(node) and 192 or 256) * 1024
 end
 
-local function why(node, path, result)
-    return ("%s: %s: %s"):format(node.name, path, remote.complaint(result))
+--- Formats the error of a failed request for a file.
+function files.format_error(node, path, result)
+    return ("%s: %s: %s"):format(node.name, path, remote.format_error(result))
 end
 
---- `name` in `folder`, with the node's own slash.
----@param node Node
----@param folder string
----@param name string
----@return string
+--- Joins a directory and a name with the node's path separator.
 function files.join(node, folder, name)
     local slash = is_windows(node) and "\\" or "/"
     if is_windows(node) then
@@ -34,42 +49,53 @@ function files.join(node, folder, name)
     return folder .. slash .. name
 end
 
---- A path for comparisons: one slash between names, none at the end, and on Windows either slash and any case.
----@param node Node
----@param path string
----@return string
-function files.folded(node, path)
+--- Normalises a path for comparisons: single slashes, none at the end; on Windows also no backslashes or capitals.
+function files.normalize_path(node, path)
     if is_windows(node) then
         path = path:gsub("\\", "/"):lower()
     end
     return (path:gsub("/+", "/"):gsub("/$", ""))
 end
 
---- The next piece of a file, up to 256 KiB. Waits.
+local function request_piece(node, path, at)
+    local fields = { timeout = 120, output_max = OUT_MAX }
+    if is_windows(node) then
+        fields.confidential = true
+        local result = powershell.run(node, fields, WIN_READ, path, at, files.get_transfer_chunk_size(node))
+        local size, bytes = result.out:match "^%s*(%d+)%s*(%S*)"
+        return result, size and from_base64(bytes), tonumber(size)
+    end
+    fields.command = remote.shell_as_owner(READ, path, at // 65536, files.get_transfer_chunk_size(node) // 65536)
+    local result = node:exec(fields)
+    local size, first = result.out:match "^(%d+)\n()"
+    return result, size and result.out:sub(first), tonumber(size)
+end
+
+--- Reads the next piece of a file, up to 256 KiB. Waits for the node.
 ---@param node Node
 ---@param path string
----@param at integer  0, or the end of the previous piece
----@return string? piece  nil: it can't be read
----@return integer|string size  of the whole file, or why it can't be read
----@return boolean? missing  it is not there
+---@param at integer  offset in bytes: 0, or the end of the previous piece
+---@return string? piece  the bytes that were read; nil on an error
+---@return integer|string size  the size of the whole file, or the error message
+---@return boolean? missing  true if the file does not exist
 function files.read_piece(node, path, at)
-    local result, piece, size = of(node).piece(node, path, at)
-    if result.failed and MISSING[result.code] then
-        return nil, ("%s: %s is not there"):format(node.name, path), true
+    local result, piece, size = request_piece(node, path, at)
+    if cross_platform.exit_code_means_no(result) then
+        return nil, ("%s: %s does not exist"):format(node.name, path), true
     elseif not result.ok or not size then
-        return nil, why(node, path, result)
+        return nil, files.format_error(node, path, result)
     elseif piece == "" and at < size then
         return nil, ("%s: %s: the file shrank while it was read"):format(node.name, path)
     end
     return piece, size
 end
 
---- A file, whole: at most 1 MiB. Waits.
+--- Reads a whole file of at most 1 MiB. Waits for the node.
 ---@param node Node
 ---@param path string
----@return string? text    nil: it can't be read
+---@return string? text  nil on an error
 ---@return string? why
----@return boolean? missing  it is not there
+---@return boolean? missing  true if the file does not exist
 function files.read(node, path)
     local read, at = {}, 0
     while true do
@@ -86,18 +112,20 @@ function files.read(node, path)
     end
 end
 
---- The names of the files in a folder, sorted; none if it is not there. Waits.
+--- Lists the names of the files in a directory, sorted. Waits for the node.
 ---@param node Node
 ---@param folder string
----@return string[]? names
+---@return string[]? names  empty if the directory does not exist; nil on an error
 ---@return string? why
 function files.list(node, folder)
-    local result, names = of(node).list(node, folder)
-    if not result.ok and not (result.failed and MISSING[result.code]) then
-        return nil, why(node, folder, result)
-    elseif result.cut then
+    local result = is_windows(node) and powershell.run(node, { timeout = 60, output_max = OUT_MAX }, WIN_LIST, folder)
+        or node:exec { command = remote.shell_as_owner(LIST, folder), timeout = 60, output_max = OUT_MAX }
+    if not result.ok and not cross_platform.exit_code_means_no(result) then
+        return nil, files.format_error(node, folder, result)
+    elseif result.truncated then
         return nil, ("%s: %s holds too many files"):format(node.name, folder)
     end
+    local names = tables.list_matches(result.out, is_windows(node) and "[^\r\n]+" or "([^%z]+)%z")
     table.sort(names)
     return names
 end

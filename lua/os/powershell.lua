@@ -1,16 +1,15 @@
---- Commands of Windows nodes: PowerShell, with no value ever pasted in unquoted.
+--- Builds and runs PowerShell commands for Windows nodes. Values are always quoted.
 --
--- A script is a constant with $args[0], $args[1] … outside of quotes. Each is replaced by its value as a
--- single-quoted string, so that the simulator shows the cmdlets as they run. The text goes to a PowerShell that
--- stays on the node, so no shell on its way has anything to take apart.
--- Variables are the script's own; what it leaves open stays open.
+-- A script is a constant with $args[0], $args[1] … outside of quotes. Each is replaced by its value as a single-quoted
+-- string, so that the simulator shows the cmdlets as they run. The text is sent to a persistent PowerShell on the node,
+-- so no other shell parses it. Variables are local to the script, but files that it leaves open stay open.
 
 local powershell = {}
 
--- PowerShell takes four more characters than ' for a single quote, U+2018 to U+201B; each one doubled is itself.
+-- PowerShell also treats U+2018 to U+201B as single quotes. Like ', each is escaped by doubling it.
 local OTHER_QUOTES = "\xE2\x80[\x98-\x9B]"
 
---- A PowerShell string that stands for exactly this text.
+--- Quotes a text as a PowerShell string literal. Raises an error if the text contains a zero byte.
 ---@param text string|number
 ---@return string
 function powershell.quote(text)
@@ -21,23 +20,24 @@ function powershell.quote(text)
     return "'" .. text:gsub("'", "''"):gsub(OTHER_QUOTES, "%0%0") .. "'"
 end
 
-local function folded(path)
+local function normalize_path(path)
     return (path:lower():gsub("/", "\\"):gsub("\\*$", "\\"))
 end
 
-local share = group.share and folded(group.share)
+local share = group.share and normalize_path(group.share)
 
---- What runs a script on a Windows node, to be merged into the request of `node:exec`. It ends with 1 and a
---- line on standard error if the script throws, and else with what the script says by `exit`. If a value is a
---- path on the group's share, the node logs in there first, by the user and password of <share>.
+--- Returns the fields of a `node:exec` request that runs a script on a Windows node. If the script throws, the command
+--- prints a line on stderr and exits with 1. If a value is a path on the group's share, the node first logs in there
+--- with the user and password of <share>.
 ---@param script string  with $args[0] for the first value, and so on
----@param ... string|number  quoted here
+---@param ... string|number  the values, unquoted
 ---@return { command: string[], share: boolean? }
 function powershell.request(script, ...)
     local values, on_share = table.pack(...), nil
     for i = 1, values.n do
         local value = tostring(values[i])
-        on_share = on_share or share and value:find "^[\\/][\\/]" and folded(value):sub(1, #share) == share or nil
+        on_share = on_share
+            or share and value:find "^[\\/][\\/]" and normalize_path(value):sub(1, #share) == share or nil
         values[i] = powershell.quote(value)
     end
     local text = script:gsub("%$args%[(%d+)%]", function(index)
@@ -46,9 +46,9 @@ function powershell.request(script, ...)
     return { command = { "powershell.exe", "-Command", text }, share = on_share }
 end
 
---- Run a script on a node. Waits.
+--- Runs a script on a node. Waits for the node.
 ---@param node Node
----@param fields table  of the request: timeout, effect, asks, input, env, secrets
+---@param fields table  other fields of the request: timeout, effect, query, input, env, secrets
 ---@param script string
 ---@param ... string|number
 ---@return Result
@@ -58,9 +58,9 @@ function powershell.run(node, fields, script, ...)
     return node:exec(fields)
 end
 
---- Parse output whose lines are "KEY VALUE". An empty value is left out.
+--- Parses output whose lines are "KEY VALUE". Empty values are omitted.
 ---@param text string
----@param facts table  gets the values. If it has a list for a key, each line adds its words, split at each space
+---@param facts table  receives the values. If facts[KEY] is a list, each line appends its value, split at spaces
 ---@return table facts
 function powershell.parse_facts(text, facts)
     for line in text:gmatch "[^\r\n]+" do

@@ -1,12 +1,11 @@
---- Commands on nodes: how they are built, and how their answers are read.
+--- Builds commands for nodes, and interprets their results.
 --
--- A command is a list of words. No shell interprets them, so no
--- address, path or name can become a second command. Where a shell is needed, its script
--- is a constant and everything else comes as its arguments ($1, $2 …).
+-- A command is a list of arguments. No shell interprets them, so an address, path or name can't inject a second
+-- command. If a shell is needed, its script is a constant and all values are passed as arguments ($1, $2 …).
 
 local remote = {}
 
---- Is it a Windows node, whose commands PowerShell runs?
+--- Returns true if the node runs Windows, so that its commands are PowerShell.
 ---@param node Node
 ---@return boolean
 function remote.is_windows(node)
@@ -14,10 +13,10 @@ function remote.is_windows(node)
     return transport == "winrm" or transport == "ssh-powershell"
 end
 
---- Does every node have its own Baton? Then commands run only on this node: one for another
---- node is refused, and its result is unknown.
+--- Returns true in peer mode, where every node runs batond. Commands then run only on the local node; a command for
+--- another node is refused, and its result is unknown.
 ---@return boolean
-function remote.among_peers()
+function remote.is_peer_mode()
     for _, node in ipairs(group.nodes) do
         if node.transport == "peer" then
             return true
@@ -26,8 +25,7 @@ function remote.among_peers()
     return false
 end
 
---- The command with `sudo -n` before it if the configuration sets `sudo` to true, for
---- nodes on which Baton does not log in as root.
+--- Prefixes a command with `sudo -n` if the policy setting `sudo` is true, for nodes without a root login.
 ---@param command string[]
 ---@return string[]
 function remote.as_root(command)
@@ -37,8 +35,13 @@ function remote.as_root(command)
     return { "sudo", "-n", table.unpack(command) }
 end
 
---- A constant shell script with its arguments, as root.
----@param script string  for /bin/sh; sees the arguments as $1, $2 …
+--- Quotes a value as one argument for /bin/sh.
+function remote.quote(value)
+    return "'" .. tostring(value):gsub("'", "'\\''") .. "'"
+end
+
+--- Returns a command that runs a constant shell script with its arguments, as root.
+---@param script string  for /bin/sh; gets the arguments as $1, $2 …
 ---@param ... string|number
 ---@return string[]
 function remote.shell(script, ...)
@@ -49,53 +52,43 @@ function remote.shell(script, ...)
     return remote.as_root(command)
 end
 
---- An argument that may differ between two runs of a command. A restricted key allows only known commands, but in
---- them any number of 16 digits. The script gets the value as $(($1 % 1000000000000000)).
+--- Encodes a number as a 16-digit argument. A restricted ssh key allows only known commands, but accepts any 16-digit
+--- number in them. The script decodes the value as $(($1 % 1000000000000000)).
 ---@param value integer  not negative
 ---@return string
-function remote.variable(value)
+function remote.encode_number(value)
     return tostring(1000000000000000 + value)
 end
 
---- A frequent probe of a directory that may hang, at half the cost of another command. It fails after `seconds`.
---- The script prints only errors. A process of it that may hang must have neither its stdout nor its stderr.
----@param seconds number  less than the request's timeout
----@param script string   for /bin/sh; sees the directory as $1, and the other arguments after it
+--- Returns a command for a frequent probe of a directory that may hang. It costs half as much as other commands, and
+--- fails after `seconds`. The script must print only errors; a child that may hang must not inherit stdout or stderr.
+---@param seconds number  the script's time limit; must be less than the request's timeout
+---@param script string   for /bin/sh; gets the directory as $1, followed by the other arguments
 ---@param directory string
 ---@param ... string
 ---@return string[] command
 ---@return table<string, string> env  for the request
-function remote.bounded(seconds, script, directory, ...)
+function remote.shell_with_timeout(seconds, script, directory, ...)
     return { "timeout", "-s", "KILL", ("%g"):format(seconds), "sh", "-c", script, "sh", directory, ... },
         { BATON_TIMEOUT_MESSAGE = ("%s hangs: no answer within %g s"):format(directory, seconds) }
 end
 
 local AS_OWNER = script_file "remote/as_owner.sh"
 
---- As `shell`, for a script that works on a file or folder of somebody else's: it runs as the first user other than
---- root who owns something on the way there, a link too. So nobody can redirect root with a link.
----@param script string  for /bin/sh; sees the arguments as $1, $2 …
+--- Like remote.shell, but runs the script as the first non-root user who owns a component of `path`, including symbolic
+--- links. So no user can redirect root with a link.
+---@param script string  for /bin/sh; gets the path as $1, followed by the other arguments
 ---@param path string    absolute
 ---@param ... string|number
 ---@return string[]
-function remote.shell_at(script, path, ...)
+function remote.shell_as_owner(script, path, ...)
     return remote.shell(AS_OWNER, script, path, ...)
 end
 
-local DETACHED = script_file "remote/detached.sh"
-
---- The command, as root, in a way that what it leaves running does not keep it from ending.
----@param command string[]
----@return string[]
-function remote.detached(command)
-    return remote.shell(DETACHED, table.unpack(command))
-end
-
---- What a command said when it failed, in one line: the last line of its standard error,
---- or the result's `detail`.
+--- Returns the error of a failed command in one line: the last line of its stderr, or else the result's `detail`.
 ---@param result Result
 ---@return string
-function remote.complaint(result)
+function remote.format_error(result)
     local last
     for line in tostring(result.err or ""):gmatch("[^\r\n]+") do
         if line:find("%S") then
@@ -108,21 +101,20 @@ function remote.complaint(result)
     return result.detail
 end
 
---- The result of a question that got no answer: nil, and "can't say: " with the reason.
+--- Converts the result of a failed query to the verdict "unknown".
 ---@param result Result
 ---@return nil
----@return string why
-function remote.unanswered(result)
-    return nil, "can't say: " .. remote.complaint(result)
+---@return string why  "can't say: " and the error
+function remote.to_unknown(result)
+    return nil, "can't say: " .. remote.format_error(result)
 end
 
---- The end of an action: true, or false and why, as `run` of an action returns it. nil and
---- why if the node is unreachable: then the group asks it nothing more.
+--- Converts the result of a command to the return values of an action's `run`.
 ---@param result Result
----@param what? string  what was tried: "start postfix.service"
----@return boolean? done
+---@param what? string  prefix for the error message: "start postfix.service"
+---@return boolean? done  nil if the node is unreachable; the group then sends it no further command
 ---@return string? why
-function remote.done(result, what)
+function remote.to_outcome(result, what)
     if result.ok then
         return true
     end
@@ -130,25 +122,25 @@ function remote.done(result, what)
     if result.unknown then
         done = nil
     end
-    return done, (what and what .. ": " or "") .. remote.complaint(result)
+    return done, (what and what .. ": " or "") .. remote.format_error(result)
 end
 
---- The answer of a command that asks a question by its exit code: 0 is yes, the codes in
---- `no` are no. Anything else (ssh failed, timed out, no such program) is no answer.
+--- Converts the exit code of a command to yes or no: 0 is yes, and the codes in `no` are no. Anything else (a failure
+--- of ssh, a timeout, a missing program) is unknown.
 ---@param result Result
 ---@param no table<integer, boolean>  exit codes that mean no
----@param words { yes: string, no: string }  the answer in words
----@return boolean? answer  nil: could not be found out
+---@param details { yes: string, no: string }  the message to return with true and with false
+---@return boolean? answer  nil if unknown
 ---@return string detail
----@return boolean? unasked  true: the node is unreachable
-function remote.answer(result, no, words)
+---@return boolean? unreachable  true if the node did not answer
+function remote.to_yes_no(result, no, details)
     if result.ok then
-        return true, words.yes
+        return true, details.yes
     end
     if result.failed and no[result.code] then
-        return false, words.no
+        return false, details.no
     end
-    return nil, (result.unknown and "" or "can't say: ") .. remote.complaint(result), result.unknown
+    return nil, (result.unknown and "" or "can't say: ") .. remote.format_error(result), result.unknown
 end
 
 return remote

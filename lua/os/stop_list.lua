@@ -1,4 +1,4 @@
---- The stop list of a group of peers: a shell script with which the guardian stops the resources, without Lua.
+--- Generates the shell script with which the guardian stops the resources. This stop list needs no Lua.
 --- core/base/stop_list.h describes the format. A node that shuts down runs a similar script.
 
 local remote = require "remote"
@@ -10,20 +10,17 @@ local SYNC = script_file "linux/sync.sh"
 local SHUTDOWN = script_file "shutdown/stop.sh"
 
 local SIZE_MAX = 96 * 1024  -- STOP_LIST_MAX
-local STOP_TIMEOUT = 60     -- seconds, as in a failover
-local SHARED_WORD_MIN = 200 -- bytes; a longer word is the script of a kind, and is written only once
+local STOP_TIMEOUT = 60     -- seconds for a resource's stop, as in a failover
+local SHARED_ARGUMENT_MIN = 200 -- bytes; a longer argument is a script, and is stored once in a shell variable
 
-local function quote(word)
-    return "'" .. tostring(word):gsub("'", "'\\''") .. "'"
-end
-
-local function check_plain(r)
-    local problem = r.parse and "its status needs the function `parse`"
+local function check_commands_need_no_lua(r)
+    local problem = r.parse and "its status command needs the Lua function `parse`"
     for _, verb in ipairs { "stop", "kill", "status" } do
         local command = r[verb]
         problem = problem or type(command) == "function" and ("its %s is a Lua function"):format(verb)
             or command.secrets and ("its %s needs a secret"):format(verb)
-            or not r.stop.op and type(command.command) ~= "table" and ("its %s is not a list of words"):format(verb)
+            or not r.stop.op and type(command.command) ~= "table"
+                and ("its %s command is not a list of arguments"):format(verb)
     end
     if problem then
         error(("%s %s can't be used with <peers>: %s, but the guardian must stop it without batond. Write stop, kill "
@@ -31,22 +28,22 @@ local function check_plain(r)
     end
 end
 
--- Appends a shell function that runs the command. `variables` has the long words that `lines` defines already.
--- With `lines.as_root` sudo is left out.
-local function add_function(lines, variables, name, command)
-    local words = { command.input and ("printf %%s %s | exec"):format(quote(command.input)) or "exec" }
+-- Appends a shell function that runs the command. `variables` maps long arguments to the shell variables that `lines`
+-- already defines. If `lines.as_root` is set, sudo is omitted.
+local function append_shell_function(lines, variables, name, command)
+    local words = { command.input and ("printf %%s %s | exec"):format(remote.quote(command.input)) or "exec" }
     words[2] = command.env and "env"
     for key, value in pairs(command.env or {}) do
-        words[#words + 1] = quote(key .. "=" .. tostring(value))
+        words[#words + 1] = remote.quote(key .. "=" .. tostring(value))
     end
     local has_sudo = lines.as_root and command.command[1] == "sudo" and command.command[2] == "-n"
     for i = has_sudo and 3 or 1, #command.command do
         local word = command.command[i]
-        if #tostring(word) >= SHARED_WORD_MIN and not variables[word] then
+        if #tostring(word) >= SHARED_ARGUMENT_MIN and not variables[word] then
             variables[word] = ('"$word_%d"'):format(#lines)
-            lines[#lines + 1] = ("word_%d=%s"):format(#lines, quote(word))
+            lines[#lines + 1] = ("word_%d=%s"):format(#lines, remote.quote(word))
         end
-        words[#words + 1] = variables[word] or quote(word)
+        words[#words + 1] = variables[word] or remote.quote(word)
     end
     lines[#lines + 1] = ("%s() (%s)"):format(name, table.concat(words, " "))
 end
@@ -56,18 +53,18 @@ local function format_script(list, order, shares, listeners, as_root)
     for _, i in ipairs(order) do
         table.insert(list[i].disk and disks or others, i)
         proofs[#proofs + 1] = list[i].status_is_proof and i or nil
-        lines[#lines + 1] = ("name_%d=%s"):format(i, quote(list[i].name))
+        lines[#lines + 1] = ("name_%d=%s"):format(i, remote.quote(list[i].name))
         for _, verb in ipairs { "stop", "kill", "status" } do
-            add_function(lines, variables, verb .. "_" .. i, list[i][verb])
+            append_shell_function(lines, variables, verb .. "_" .. i, list[i][verb])
         end
     end
     local ports = {}
     for i, command in ipairs(listeners) do
         ports[i] = "port_" .. i
-        add_function(lines, variables, ports[i], { command = command })
+        append_shell_function(lines, variables, ports[i], { command = command })
     end
     lines[#lines + 1] = ("ports='%s'"):format(table.concat(ports, " "))
-    add_function(lines, variables, "sync_share", { command = remote.shell(SYNC, table.unpack(shares)) })
+    append_shell_function(lines, variables, "sync_share", { command = remote.shell(SYNC, table.unpack(shares)) })
     lines[#lines + 1] = ("resources='%s' disks='%s' others='%s' proofs='%s'")
         :format(table.concat(order, " "), table.concat(disks, " "), table.concat(others, " "),
             table.concat(proofs, " "))
@@ -75,19 +72,19 @@ local function format_script(list, order, shares, listeners, as_root)
     return table.concat(lines, "\n")
 end
 
---- Format the stop list. Raises an error for an exclusive resource whose commands are not plain data.
+--- Formats the stop list. Raises an error if the commands of an exclusive resource are not plain data, or too long.
 ---@param list Resource[]  in start order
 ---@param shares string[]
----@param listeners string[][]  for each port of the resources, the command that asks who listens on it
+---@param listeners string[][]  for each port of the resources, the command that checks for a listener
 ---@return string
-function stop_list.format(list, shares, listeners)
+function stop_list.format_guardian_script(list, shares, listeners)
     local header, order = {}, {}
     for rank = 1, 3 do
         for i = #list, 1, -1 do
             local r = list[i]
             if r.exclusive and rank == (r.address and 1 or r.stops_first and 2 or 3) then
-                check_plain(r)
-                header[#header + 1] = ("#%s %s\n"):format(r.disk and "disk" or "resource", (r.thing:gsub("%c", " ")))
+                check_commands_need_no_lua(r)
+                header[#header + 1] = ("#%s %s\n"):format(r.disk and "disk" or "resource", (r.sim_name:gsub("%c", " ")))
                 if r.stop.op then
                     header[#header + 1] = ("#address %s %s\n"):format(r.stop.address, r.stop.interface)
                 else
@@ -108,12 +105,12 @@ function stop_list.format(list, shares, listeners)
     return text
 end
 
---- Format the script that root runs when the node shuts down.
----@param list Resource[]  in start order; stop, kill and status are lists of words
+--- Formats the script that root runs when the node shuts down.
+---@param list Resource[]  in start order; stop, kill and status must be lists of arguments
 ---@param shares string[]
----@param listeners string[][]  as of stop_list.format
----@return string? script   nil if it is too long for one argument
-function stop_list.format_shutdown(list, shares, listeners)
+---@param listeners string[][]  for each port of the resources, the command that checks for a listener
+---@return string? script  nil if it is too long for one argument
+function stop_list.format_shutdown_script(list, shares, listeners)
     local order, timeouts = {}, {}
     for i, r in ipairs(list) do
         order[#list + 1 - i], timeouts[i] = i, ("timeout_%d=%d"):format(i, math.ceil(r.stop_timeout or STOP_TIMEOUT))

@@ -1,7 +1,6 @@
---- Windows nodes: the kinds service and floating address, the status request, and what the shipped probes run.
+--- Support for Windows nodes: the resource kinds for services and floating addresses, the status request, and probes.
 --
--- Nothing is installed there; each command is a PowerShell script (see powershell.lua), sent by
--- the node's transport, WinRM or ssh.
+-- Nothing is installed on the nodes. Each command is a PowerShell script (see powershell.lua), sent by WinRM or ssh.
 
 local powershell = require "powershell"
 local remote     = require "remote"
@@ -9,16 +8,14 @@ local resource   = require "resource"
 
 local windows = {}
 
-windows.is = remote.is_windows
-
 -- ---- The status request ----------------------------------------------------------------------
 
 local BATCH = script_file "windows/status.ps1"
 local LISTENER = script_file "windows/listener.ps1"
 local BOOT = script_file "windows_watcher/state.ps1" .. "\n" .. script_file "windows/boot.ps1"
 
---- One request for all status checks of a Windows node; see status_request.lua. A status script runs inside this
---- request, so it ends by `return` or `throw`, never by `exit`.
+--- Builds one request for all status checks of a Windows node; see status_request.lua. The status scripts run inside
+--- this request, so they must end with `return` or `throw`, never with `exit`.
 ---@param items StatusItem[]
 ---@return table request
 function windows.status_request(items)
@@ -27,7 +24,8 @@ function windows.status_request(items)
         local command = item.command
             or powershell.request(item.port and LISTENER or BOOT, item.port or group.name).command
         if command[2] ~= "-Command" then
-            error(("the status of %s can't run on Windows: make it with powershell.request"):format(item.thing), 0)
+            error(("the status command of %s can't run on Windows: build it with powershell.request")
+                :format(item.sim_name), 0)
         end
         scripts[i], on_share = powershell.quote(command[3]), on_share or item.share
     end
@@ -45,26 +43,26 @@ local ADDRESS_START = ADDRESS_READY .. script_file "windows_address/start.ps1"
 local ADDRESS_STOP = FIND_ADDRESS .. script_file "windows_address/stop.ps1"
 local ADDRESS_STATUS = FIND_ADDRESS .. script_file "windows_address/status.ps1"
 
---- A floating address on Windows nodes, without NLB. The interface must not use DHCP.
----@param place Address  one of group.addresses
+--- Returns the resource for a floating address on Windows nodes, without NLB. The interface must not use DHCP.
+---@param entry Address  an entry of group.addresses
 ---@return Resource
-function windows.address(place)
-    local thing = #group.addresses > 1 and "address:" .. place.ip or "address"
-    local function command(script, verb)
-        local request = powershell.request(script, place.ip, place.interface, place.cidr:match "%d+$")
-        request.effect = verb and thing .. "." .. verb
+function windows.address(entry)
+    local sim_name = #group.addresses > 1 and "address:" .. entry.ip or "address"
+    local function make_ip_address_request(script, verb)
+        local request = powershell.request(script, entry.ip, entry.interface, entry.cidr:match "%d+$")
+        request.effect = verb and sim_name .. "." .. verb
         return request
     end
     return resource.new {
-        kind = "address", name = place.ip, system = "windows", thing = thing, address = true,
-        status_is_proof = true,
-        start = command(ADDRESS_START, "add"), stop = command(ADDRESS_STOP, "delete"), status = command(ADDRESS_STATUS),
+        kind = "address", name = entry.ip, system = "windows", sim_name = sim_name, address = true,
+        status_is_proof = true, status = make_ip_address_request(ADDRESS_STATUS),
+        start = make_ip_address_request(ADDRESS_START, "add"), stop = make_ip_address_request(ADDRESS_STOP, "delete"),
         checks = { {
             name = "interface", title = "the interface can take the floating address",
             run = function(node)
-                local result = powershell.run(node, { timeout = 25 }, ADDRESS_READY, place.ip, place.interface)
-                local ready, why = remote.done(result, place.interface)
-                return ready, why or place.interface,
+                local result = powershell.run(node, { timeout = 25 }, ADDRESS_READY, entry.ip, entry.interface)
+                local ready, why = remote.to_outcome(result, entry.interface)
+                return ready, why or entry.interface,
                     ("on %s: Get-NetIPInterface; correct interface= of <address>"):format(node.name)
             end,
         } },
@@ -82,60 +80,62 @@ local STATUS = LEFTOVERS .. script_file "windows_service/status.ps1"
 local AUTOSTART = FIND .. script_file "windows_service/autostart.ps1"
 local FACTS = FIND .. script_file "windows_service/facts.ps1"
 
-local function check_start_type(node, facts)
+local function check_service_start_type(node, facts)
     if not facts.start then
-        return nil, "can't say: the host has no StartMode of a service"
+        return nil, "can't say: Windows reports no StartMode of a service"
     end
     return facts.start:lower() ~= "auto", facts.start,
         ("on %s: Set-Service -Name %s -StartupType Manual"):format(node.name, powershell.quote(facts.name))
 end
 
--- The actions are 1: restart the service; 2: restart the computer; 3: run a program. Disabling the service stops only
--- the first.
-local function check_recovery(node, facts)
+-- Checks the recovery actions of a service. Their types are 1: restart the service; 2: restart the computer; 3: run a
+-- program. Disabling the service prevents only the first.
+local function check_service_recovery_actions(node, facts)
     local actions = facts.recovery or ""
     if actions:find "[23]" then
-        return false, ("a recovery action of %s %s, also after Baton has killed it")
+        return false, ("a recovery action of %s %s, even after Baton has killed the service")
             :format(facts.name, actions:find "2" and "restarts the computer" or "runs a program"),
             ('on %s, in cmd.exe: sc.exe failure "%s" reset= 0 actions= ""'):format(node.name, facts.name)
     end
     return true, actions:find "1" and ("Windows restarts %s after a crash; Baton disables it before each stop")
-        :format(facts.name) or "there is no recovery action"
+        :format(facts.name) or "the Windows service has no recovery action"
 end
 
--- One check for all services of the group.
-local function service_checks(_, list)
-    local function for_each(judge)
+-- Returns the preflight checks for Windows services. Each check covers all services of the group.
+local function make_service_checks(_, list)
+    local function make_check_over_all_services(check_service)
         return function(node)
-            local so, detail, advice
+            local passed, detail, advice
             for _, r in ipairs(list) do
                 if r.kind == "service" then
-                    local facts, why, is_missing = windows.service_facts(node, r.name)
+                    local facts, why, is_missing = windows.read_service(node, r.name)
                     if not facts then
                         if is_missing then
-                            return false, why, ("on %s: install it; Get-Service lists the names"):format(node.name)
+                            return false, why, ("on %s: install the service; "
+                                .. "Get-Service lists the names"):format(node.name)
                         end
                         return nil, why
                     end
-                    so, detail, advice = judge(node, facts)
-                    if not so then
+                    passed, detail, advice = check_service(node, facts)
+                    if not passed then
                         break
                     end
                 end
             end
-            return so, detail, advice
+            return passed, detail, advice
         end
     end
     return {
         { name = "autostart", title = "the service does not start by itself", timeout = 60,
-            run = for_each(check_start_type) },
-        { name = "recovery", title = "no recovery action undoes a stop", timeout = 60, run = for_each(check_recovery) },
+            run = make_check_over_all_services(check_service_start_type) },
+        { name = "recovery", title = "no Windows recovery action undoes a stop", timeout = 60,
+            run = make_check_over_all_services(check_service_recovery_actions) },
     }
 end
 
---- A Windows service. Baton disables it before a stop or a kill, so that no recovery action starts it again, and
---- sets it to Manual before a start.
----@param options table  its short name, then options of resource.new: { "MailService", port = 25 }
+--- Returns the resource for a Windows service. Baton disables the service before a stop or a kill, so that no recovery
+--- action restarts it, and sets it to Manual before a start.
+---@param options table  the service's short name, then options of resource.new: { "MailService", port = 25 }
 ---@return Resource
 function windows.service(options)
     local name = options[1]
@@ -145,12 +145,12 @@ function windows.service(options)
         start = powershell.request(START, name), stop = powershell.request(STOP, name),
         kill = powershell.request(KILL, name), status = powershell.request(STATUS, name),
         autostart = powershell.request(AUTOSTART, name),
-        checks = service_checks,
+        checks = make_service_checks,
     }, options)
 end
 
---- The resource of <service name="MailService"/>.
----@param element table  of group.resources
+--- Returns the resource of <service name="MailService"/>.
+---@param element table  an entry of group.resources
 ---@return Resource
 function windows.from_xml(element)
     local options = resource.read_attributes(element, { name = "string!" })
@@ -158,25 +158,25 @@ function windows.from_xml(element)
     return windows.service(options)
 end
 
----@class ServiceFacts  fields that Windows does not report are nil
+---@class ServiceFacts  the configuration of a Windows service; fields that Windows does not report are nil
 ---@field name string
----@field start? string    "Auto", "Manual" …
----@field account? string  "LocalSystem"
----@field sid? string      of that account: "S-1-5-19"
+---@field start? string    the start mode: "Auto", "Manual" …
+---@field account? string  the account that the service runs as: "LocalSystem"
+---@field sid? string      the account's SID: "S-1-5-19"
 ---@field computer string  the server's NetBIOS name
----@field version? string  of its program
----@field recovery? string the types of its recovery actions: "1 1 0"
+---@field version? string  the file version of the service's program
+---@field recovery? string  the types of the Windows service's recovery actions: "1 1 0"
 
---- How a service starts, and as whom; nil and why. Waits.
+--- Reads the configuration of a service. Waits for the node.
 ---@param node Node
 ---@param name string
----@return ServiceFacts?
+---@return ServiceFacts? facts  nil on an error
 ---@return string? why
 ---@return boolean? is_missing  the node has no such service
-function windows.service_facts(node, name)
+function windows.read_service(node, name)
     local result = powershell.run(node, { timeout = 25 }, FACTS, name)
     if not result.ok then
-        return remote.unanswered(result)
+        return remote.to_unknown(result)
     end
     local facts = powershell.parse_facts(result.out, {})
     if not facts.name then
@@ -190,20 +190,20 @@ local ACCESS = script_file "windows/access.ps1"
 local WRITES = 0x2 | 0x10000000 | 0x40000000 -- FILE_WRITE_DATA, GENERIC_ALL, GENERIC_WRITE
 
 ---@class AccessRule
----@field allows boolean  else it denies
----@field sid string      "S-1-1-0"; "" if Windows does not know it
----@field who string      "EXAMPLE\mail"
----@field writes boolean  it is about writing, among other things
+---@field allows boolean  true for an allow rule, false for a deny rule
+---@field sid string      "S-1-1-0"; "" if Windows can't resolve the account
+---@field who string      the account's name: "EXAMPLE\mail"
+---@field writes boolean  the rule includes write access
 
---- Who may do what with a folder; nil and why. Waits.
+--- Reads the access control list of a folder. Waits for the node.
 ---@param node Node
 ---@param path string
----@return AccessRule[]?
+---@return AccessRule[]? rules  nil on an error
 ---@return string? why
-function windows.access(node, path)
+function windows.read_acl(node, path)
     local result = powershell.run(node, { timeout = 25 }, ACCESS, path)
     if not result.ok then
-        return remote.unanswered(result)
+        return remote.to_unknown(result)
     end
     local list = {}
     for line in result.out:gmatch "[^\r\n]+" do
@@ -217,24 +217,24 @@ end
 
 local LISTENERS = script_file "windows/listeners.ps1"
 
---- Addresses and ports that are listened on, "10.9.0.100 25" a line. Waits.
+--- Lists the listening TCP sockets of a node. Waits for the node.
 ---@param node Node
----@return Result
-function windows.listeners(node)
+---@return Result result  its output has one line per socket: "10.9.0.100 25"
+function windows.list_listeners(node)
     return powershell.run(node, { timeout = 25 }, LISTENERS)
 end
 
--- WebAdministration brings scripts of its own, which a policy of Restricted does not load.
+-- WebAdministration includes scripts, which the execution policy Restricted refuses to load.
 local REMOTING = [[
 Import-Module NetworkLoadBalancingClusters
 if ($args[0]) { Import-Module WebAdministration }
 Write-Output "$(Get-ExecutionPolicy)"]]
 
---- Can the modules be loaded that the policies need? Prints the execution policy. Waits.
+--- Checks that the PowerShell modules for NLB and, optionally, IIS can be loaded. Waits for the node.
 ---@param node Node
 ---@param needs_iis boolean
----@return Result
-function windows.remoting(node, needs_iis)
+---@return Result result  its output is the execution policy
+function windows.check_modules(node, needs_iis)
     return powershell.run(node, { timeout = 30 }, REMOTING, needs_iis and "yes" or "")
 end
 
@@ -242,45 +242,45 @@ local INSTALLATION = [[
 [Microsoft.Win32.Registry]::GetValue('HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Windows NT\CurrentVersion',
     'InstallationType', '')]]
 
---- Prints how Windows is installed: "Server", "Server Core" or "Client". Waits.
+--- Reads the installation type of Windows. Waits for the node.
 ---@param node Node
----@return Result
-function windows.installation_type(node)
+---@return Result result  its output is "Server", "Server Core" or "Client"
+function windows.read_installation_type(node)
     return powershell.run(node, { timeout = 25 }, INSTALLATION)
 end
 
 -- ---- For the shipped probes ------------------------------------------------------------------
 
--- By the share's own user, or else by Baton's account. The service's own account may see it otherwise.
+-- Writes and deletes a test file, as the user of <share> or else as Baton's account, not as the service's account.
 local SHARE = [[
 $file = [IO.Path]::Combine($args[0], '.baton-' + [Guid]::NewGuid().ToString())
 [IO.File]::WriteAllText($file, 'x')
 [IO.File]::Delete($file)]]
 
--- In 100 ns since the year 1, which no language of Windows writes in another way.
+-- Prints the time in ticks (100 ns since the year 1), a format that does not depend on the locale.
 local CLOCK = "Write-Output ([DateTime]::UtcNow.Ticks)"
 local TICKS_OF_1970, TICKS = 621355968000000000, 10000000
 
---- The request of probe.share on a Windows node.
+--- Builds the request of probe.share for a Windows node.
 ---@param path string  "\\NAS01\SmarterMail"
----@param timeout number
----@return table
+---@param timeout number  seconds
+---@return table request
 function windows.share_request(path, timeout)
     local request = powershell.request(SHARE, path)
-    request.timeout, request.asks = timeout, "share.ok"
+    request.timeout, request.query = timeout, "share.ok"
     return request
 end
 
---- A probe of each Windows server: can a file be written to its own disk? See disk.probe.
----@param spec { path: string, every: number, timeout: number }  a folder; seconds
+--- Returns a probe that checks that each Windows server can write a file to its local disk. See disk.probe.
+---@param spec { path: string, every: number, timeout: number }  a folder; interval and timeout in seconds
 ---@return Probe
 function windows.disk_probe(spec)
     local request = powershell.request(SHARE, spec.path)
-    return probe.exec { command = request.command, asks = "disk.ok",
+    return probe.exec { command = request.command, query = "disk.ok",
         every = spec.every, timeout = spec.timeout, fall = 2, rise = 1 }
 end
 
---- The ports at which Baton may log in to the node, in the order in which it tries them.
+--- Returns the ports on which Baton may log in to the node, in the order in which it tries them.
 ---@param node Node
 ---@return integer[]
 function windows.login_ports(node)
@@ -288,8 +288,8 @@ function windows.login_ports(node)
     return port and { port } or node.transport == "winrm" and { 5985, 5986 } or { 22 }
 end
 
---- A probe of each Windows server: does its WinRM port take connections, or its sshd answer?
----@param spec ProbeOptions|{ port?: integer }  of WinRM; without a port, that of each node's <winrm>
+--- Returns a probe that checks that each Windows server accepts WinRM connections, or that its sshd answers.
+---@param spec ProbeOptions|{ port?: integer }  port: the WinRM port; by default that of each node's <winrm>
 ---@return Probe
 function windows.login_probe(spec)
     local ports, distinct, by_ssh = {}, 0, 0
@@ -311,7 +311,7 @@ function windows.login_probe(spec)
     spec.pure, spec.timeout = true, 2 * timeout + 0.1
     function spec.run(node)
         if node.transport == "ssh-powershell" then
-            return ssh { node = node, timeout = timeout, patience = 2 * timeout }
+            return ssh { node = node, timeout = timeout, response_timeout = 2 * timeout }
         end
         local first
         for _, port in ipairs(winrm_port and { winrm_port } or windows.login_ports(node)) do
@@ -326,20 +326,20 @@ function windows.login_probe(spec)
     return probe.custom(spec)
 end
 
---- The node's clock in seconds since 1970, or nil and why not. Waits.
+--- Reads the node's clock. Waits for the node.
 ---@param node Node
----@param timeout number
----@return number? seconds
+---@param timeout number  seconds
+---@return number? seconds  since 1970; nil on an error
 ---@return string? why
-function windows.clock(node, timeout)
-    local result = powershell.run(node, { timeout = timeout, asks = "clock" }, CLOCK)
-    local said = result.ok and tonumber(result.out:match("^%s*([%d.]+)"))
-    if not said then
+function windows.read_clock(node, timeout)
+    local result = powershell.run(node, { timeout = timeout, query = "clock" }, CLOCK)
+    local time = result.ok and tonumber(result.out:match("^%s*([%d.]+)"))
+    if not time then
         return nil, result.detail
-    elseif said > TICKS_OF_1970 then
-        said = (said - TICKS_OF_1970) / TICKS
+    elseif time > TICKS_OF_1970 then
+        time = (time - TICKS_OF_1970) / TICKS
     end
-    return said
+    return time
 end
 
 return windows

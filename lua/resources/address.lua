@@ -1,11 +1,11 @@
---- A floating address on Linux nodes. floating_ip.lua has the probes of the addresses.
+--- The resource kind for floating IP addresses. Their probes are in the module floating_ip.
 
 local remote   = require "remote"
 local resource = require "resource"
 
 local address = {}
 
-local function find_label(cidr)
+local function find_address_label(cidr)
     for _, element in ipairs(group.resources) do
         if element.tag == "address" and element.attributes.ip == cidr then
             return element.attributes.label
@@ -13,17 +13,18 @@ local function find_label(cidr)
     end
 end
 
-local function new(cidr, interface)
-    local ip, label = cidr:match "^[^/]+", find_label(cidr)
-    local function request(op)
+local function new_linux_address(cidr, interface)
+    local ip, label = cidr:match "^[^/]+", find_address_label(cidr)
+    local function make_address_request(op)
         return { op = op, address = cidr, interface = interface, label = op == "add" and label or nil }
     end
     return resource.new {
         kind = "address", name = ip, system = "linux", address = true,
         status_is_proof = true,
-        thing = #group.addresses > 1 and "address:" .. ip or "address",
-        start = request "add", stop = request "delete", status = request "present",
-        -- The neighbours may have learned the address from a node that should not have had it.
+        sim_name = #group.addresses > 1 and "address:" .. ip or "address",
+        start = make_address_request "add", stop = make_address_request "delete",
+        status = make_address_request "present",
+        -- Send a gratuitous ARP again: other hosts may have learned the MAC address of the stopped node.
         after_stop = function(node)
             local active = group.active_node
             if active and active ~= node and active.running then
@@ -33,28 +34,29 @@ local function new(cidr, interface)
     }
 end
 
-local function make(place)
+local function new_address(entry)
     if remote.is_windows(group.nodes[1]) and require("windows").address then
-        return require("windows").address(place)
-    elseif not place.interface then
-        error(("the address %s has no interface: add interface=\"NAME\" to <address>"):format(place.cidr), 0)
+        return require("windows").address(entry)
+    elseif not entry.interface then
+        error(("the address %s has no interface: add interface=\"NAME\" to <address>"):format(entry.cidr), 0)
     end
-    return new(place.cidr, place.interface)
+    return new_linux_address(entry.cidr, entry.interface)
 end
 
---- All floating addresses of the configuration, or the one that is given.
+--- Returns a resource for each configured floating address, or for the given one. A missing interface is an error.
 ---@param options? { address?: string, interface?: string, start_hook?: string }  address: "10.9.0.100/24" or
----  "fd00::9/64". start_hook: as of resource.new, for the first address
+---   "fd00::9/64". start_hook: as in resource.new; it applies to the first address
 ---@return Resource[]
 function address.floating(options)
     local list = {}
     options = options or {}
+    resource.check_keys("address.floating", options, "address, interface, start_hook")
     if options.address then
-        list[1] = make { cidr = options.address, ip = options.address:match "^[^/]+",
+        list[1] = new_address { cidr = options.address, ip = options.address:match "^[^/]+",
             interface = options.interface or group.interface }
     end
-    for i, place in ipairs(options.address and {} or group.addresses) do
-        list[i] = make(place)
+    for i, entry in ipairs(options.address and {} or group.addresses) do
+        list[i] = new_address(entry)
     end
     if list[1] then
         list[1].start_hook = options.start_hook
@@ -62,8 +64,9 @@ function address.floating(options)
     return list
 end
 
---- <address ip= interface= label=/>. One without an interface is moved by something else, such as an NLB node.
----@return Resource[]
+--- Returns the resource of <address ip= interface= label=/>.
+---@param element table  an entry of group.resources
+---@return Resource[]  empty if the address has no interface: then another resource, such as an NLB node, moves it
 function address.from_xml(element)
     local attributes = element.attributes
     return attributes.interface and address.floating { address = attributes.ip, interface = attributes.interface } or {}

@@ -1,5 +1,5 @@
---- A service with commands of its own, or an init script. With systemd it runs in a transient unit, so that none of
---- its processes is overlooked. Without systemd or root, its processes are tagged instead.
+--- The resource kind for a service that is controlled by shell commands or by an init script. With systemd the service
+--- runs in a transient unit, so that all its processes can be found. Without systemd or root, they are tagged instead.
 
 local remote   = require "remote"
 local resource = require "resource"
@@ -18,29 +18,27 @@ local INIT = script_file "commands/init.sh" .. "\n"
 
 local START_GRACE = 30 -- seconds; a daemon may write its pid file after the start command has ended
 
---- A word for a line of /bin/sh that stands for exactly this text.
----@param text string
----@return string
-function commands.quote(text)
-    return "'" .. text:gsub("'", "'\\''") .. "'"
-end
+--- Quotes a text as one argument for /bin/sh.
+commands.quote = remote.quote
 
---- The name of the transient unit of a resource, without ".service".
----@param name string  of the resource
+--- Returns the name of a resource's transient unit, without ".service".
+---@param name string  the name of the resource
 ---@return string
 function commands.unit_name(name)
     return (("baton-%s-%s"):format(group.name, name):gsub("[^%w%-]", "_"))
 end
 
---- A service from lines for /bin/sh. `status` exits with 0 if it runs, and with 3 if it does not.
+--- Returns a resource that is controlled by /bin/sh commands. `status` must exit with 0 if the service runs, and with 3
+--- if it does not. Raises an error if start, stop or status is missing.
 ---@param options { name: string, start: string, stop: string, status: string, kill?: string, init?: string }
----  also the options of resource.new. init: a script of /etc/init.d, instead of the lines
+---   also the options of resource.new. init: a script in /etc/init.d, instead of the commands
 ---@return Resource
 function commands.new(options)
+    resource.check_keys("commands.new", options, "name, start, stop, status, kill, init, …")
     local lines = { start = options.start, stop = options.stop, status = options.status }
     if options.init then
         local init = "service " .. commands.quote(options.init)
-        -- LSB: 1 and 2 say that it is dead and has left a file behind.
+        -- LSB status codes 1 and 2 mean that the service is dead and has left a pid or lock file.
         lines = { start = init .. " start", stop = init .. " stop",
             kill = "[ -d /run/systemd/system ] || " .. init .. " stop", -- init.sh has stopped the unit already
             status = init .. " status; case $? in 0) ;; 1 | 2 | 3) exit 3 ;; *) exit 4 ;; esac" }
@@ -48,11 +46,11 @@ function commands.new(options)
     local name = options.name or options.init or group.name
     for _, key in ipairs { "start", "stop", "status" } do
         if type(lines[key]) ~= "string" then
-            error(("commands %s: %s is missing; it is a line for /bin/sh"):format(name, key), 0)
+            error(("commands %s: %s is missing; set it to a command for /bin/sh"):format(name, key), 0)
         end
     end
     local unit = commands.unit_name(name)
-    local function with_init_unit(verb, script, ...)
+    local function make_command(verb, script, ...)
         if options.init then
             return remote.shell(INIT .. script, options.init .. ".service", require("systemd").scripts[verb], ...)
         end
@@ -62,12 +60,13 @@ function commands.new(options)
         kind = "commands", name = name, system = "linux", unit = options.init, start_grace = START_GRACE,
         start = remote.shell(START, unit, lines.start, lines.status),
         stop = remote.shell(STOP, unit, lines.stop, lines.status),
-        kill = with_init_unit("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
-        status = with_init_unit("status", STATUS, unit, lines.status),
+        kill = make_command("kill", KILL, unit, options.kill or lines.kill or lines.stop, lines.status),
+        status = make_command("status", STATUS, unit, lines.status),
     }, options)
 end
 
---- <commands name= start= stop= status= kill=/> or <commands name= init=/>
+--- Returns the resource of <commands name= start= stop= status= kill=/> or <commands name= init=/>.
+---@param element table  an entry of group.resources
 ---@return Resource
 function commands.from_xml(element)
     return commands.new(resource.read_attributes(element,

@@ -1,4 +1,4 @@
---- Dovecot, as the distribution's unit or as an instance with a configuration of its own.
+--- The resource for Dovecot, either as the distribution's systemd unit or as an instance with its own configuration.
 
 local commands = require "commands"
 local resource = require "resource"
@@ -11,9 +11,9 @@ local STOP = script_file "dovecot/stop.sh"
 local KILL = script_file "dovecot/kill.sh"
 local START = script_file "dovecot/start.sh"
 
---- Dovecot as a resource or a requirement.
----@param options? { config?: string }  also the options of resource.new. config: the configuration file of an
----  instance that systemd does not know; without it, dovecot.service
+--- Returns a Dovecot instance, for use as a resource or a requirement.
+---@param options? { config?: string }  also the options of resource.new. config: the configuration file of an instance
+---   that systemd does not manage; by default dovecot.service is used
 ---@return Resource
 function dovecot.instance(options)
     local config = options and options.config

@@ -1,9 +1,9 @@
---- A DRBD resource on two nodes. Being primary is the resource, and a current copy is a requirement.
+--- The resource kind for DRBD on two nodes. The primary role is the resource, and a current copy is a requirement.
 --
--- A secondary can't tell a dead primary from a cut link, and calls its copy UpToDate in both cases. So DRBD suspends
--- the writes of a primary that has lost its peer, and its handler fence-peer waits for Baton. Baton first records in
--- the journal that only this node has a current copy, and then lets it go on. A promotion without a peer waits in the
--- same way. See baton-drbd(7).
+-- A secondary can't distinguish a dead primary from a broken link, and reports its copy as UpToDate in both cases. So
+-- DRBD suspends the writes of a primary that has lost its peer, and the fence-peer handler waits for Baton. Baton
+-- records in the journal that only this node has a current copy, and then resumes the writes. A promotion without a
+-- peer waits in the same way. See baton-drbd(7).
 
 local remote   = require "remote"
 local resource = require "resource"
@@ -23,14 +23,15 @@ local HANDLER = script_file "drbd/fence_peer.sh"
 local VERBS   = { state = 0, install = 1, release = 2, refuse = 3, outdate = 4 }
 
 local TIMEOUT        = 90 -- seconds for a promotion or a demotion
-local EVERY_MAX      = 2  -- seconds between two probes: so long the writes may wait for Baton
+local EVERY_MAX      = 2  -- longest probe interval in seconds; suspended writes may wait that long for Baton
 local SETTINGS_EVERY = 30 -- seconds between two checks of the primary's settings
 
-local function send(name, node, verb, waiter)
-    local words, is_question = ("copy:%s.%s"):format(name, verb), verb == "state"
-    return node:exec { timeout = resource.status_timeout, asks = is_question and words or nil,
-        effect = not is_question and words or nil, housekeeping = not is_question or nil,
-        command = remote.shell(COPY, name, HANDLER, remote.variable(VERBS[verb]), remote.variable(waiter or 0)) }
+local function run_drbd_script(name, node, verb, waiter)
+    local operation, is_query = ("copy:%s.%s"):format(name, verb), verb == "state"
+    return node:exec { timeout = resource.status_timeout, query = is_query and operation or nil,
+        effect = not is_query and operation or nil, housekeeping = not is_query or nil,
+        command = remote.shell(COPY, name, HANDLER, remote.encode_number(VERBS[verb]),
+            remote.encode_number(waiter or 0)) }
 end
 
 local function parse_state(text)
@@ -42,23 +43,23 @@ local function parse_state(text)
     return state.waiter and state
 end
 
--- The result has the code 3 if the settings are unsafe. Waits.
+-- Checks the DRBD settings of the node. The result has the exit code 3 if they are unsafe.
 local function check_settings(name, node)
-    return node:exec { command = remote.shell(CHECK, name, ""), timeout = 20, asks = "validation" }
+    return node:exec { command = remote.shell(CHECK, name, ""), timeout = 20, query = "validation" }
 end
 
---- The requirement of one DRBD resource.
----@class Copy
+--- The state of the probe that checks whether a node's replica of one DRBD resource is up to date.
+---@class DrbdCopy
 ---@field name string
 ---@field list ResourceList
----@field unsafe table<Node, true>  its settings would let it write alone without waiting for Baton
----@field checked_at table<Node, number>  when those settings were read; nil while it is secondary
----@field alone_at number  when the only current copy was last seen without its peer
----@field has_lagged boolean  the other node has since been seen to know that
+---@field unsafe table<Node, true>  nodes whose DRBD settings would let them write alone without waiting for Baton
+---@field checked_at table<Node, number>  when a node's settings were last checked; nil while it is secondary
+---@field alone_at number  when the only up-to-date DRBD replica was last seen without its peer
+---@field has_lagged boolean  the stale DRBD node has since reported that it is disconnected or not UpToDate
 local Copy = {}
 Copy.__index = Copy
 
-function Copy:check_primary(node, state)
+function Copy:check_primary_settings(node, state)
     if state.role ~= "Primary" then
         self.unsafe[node], self.checked_at[node] = nil, nil
     elseif now() - (self.checked_at[node] or -math.huge) >= SETTINGS_EVERY then
@@ -69,20 +70,21 @@ function Copy:check_primary(node, state)
     end
 end
 
--- Updates the record from what the node has reported after the time `began`. Returns whether its copy may be used.
-function Copy:update_record(node, state, began)
+-- Updates the record of which node has the only up-to-date DRBD replica, from a state that was requested at the time
+-- `began`. Returns true if this node's replica may be used.
+function Copy:record_node_with_current_replica(node, state, began)
     local record = self.list:start_record()
     local only, is_primary = record.only_copy[self.name], state.role == "Primary"
     local is_mirrored = state.disk == "UpToDate" and state.peer == "UpToDate" and not next(self.unsafe)
-    -- An active node that writes although it is recorded as stale was promoted by a person's force.
+    -- If the active node writes although its replica is recorded as stale, an operator has promoted it by force.
     local is_current = state.disk == "UpToDate"
         and ((only or node.name) == node.name or is_primary and node.owns_group and state.suspended == "no")
-    -- A stale node may not have noticed the cut yet, so its word counts only after it has.
+    -- A stale node may not have noticed the disconnection yet, so its "UpToDate" is trusted only after it has.
     if is_mirrored and (is_current or self.has_lagged) then
-        record:set_only_copy(self.name, nil)
+        record:set_only_current_replica(self.name, nil)
         return true
     elseif is_current and (is_primary or state.waiter ~= 0 and node.owns_group) then
-        record:set_only_copy(self.name, node.name)
+        record:set_only_current_replica(self.name, node.name)
         self.alone_at, self.has_lagged = now(), false
     elseif not is_current and began > self.alone_at and (state.peer == "none" or state.disk ~= "UpToDate") then
         self.has_lagged = true
@@ -90,73 +92,74 @@ function Copy:update_record(node, state, began)
     return is_current
 end
 
-function Copy:act(node, state, is_current)
+function Copy:resume_or_outdate_replica(node, state, is_current)
     local record = self.list:start_record()
     local only = record.only_copy[self.name]
     if state.peer == "none" and (state.waiter ~= 0 or state.suspended:find "fencing") then
         local is_allowed = is_current and only == node.name and (node.owns_group or state.role == "Primary")
         if is_allowed then
             record:await_durable()
-            log("warning", ("DRBD %s: %s goes on without its peer, whose copy is stale from now on")
+            log("warning", ("DRBD %s: %s continues without its peer, whose copy is stale from now on")
                 :format(self.name, node.name))
         end
-        send(self.name, node, is_allowed and "release" or "refuse", state.waiter)
+        run_drbd_script(self.name, node, is_allowed and "release" or "refuse", state.waiter)
     elseif only == group.nodes[3 - node.index].name and state.disk == "UpToDate" and state.role == "Secondary"
         and state.peer == "none" then
-        send(self.name, node, "outdate") -- Then DRBD itself knows, whatever happens to the journal.
+        run_drbd_script(self.name, node, "outdate") -- DRBD remembers this even if the journal is lost.
     end
 end
 
--- The probe. Waits.
-function Copy:check(node)
+-- Runs the probe that passes if the node's DRBD replica is up to date.
+function Copy:probe_replica_is_current(node)
     local began = now()
-    local result = send(self.name, node, "state")
+    local result = run_drbd_script(self.name, node, "state")
     local state = result.ok and parse_state(result.out)
     if not state then
-        return nil, remote.complaint(result)
+        return nil, remote.format_error(result)
     elseif state.handler == "no" then
-        send(self.name, node, "install")
+        run_drbd_script(self.name, node, "install")
     end
-    self:check_primary(node, state)
-    local is_current = self:update_record(node, state, began)
-    self:act(node, state, is_current)
+    self:check_primary_settings(node, state)
+    local is_current = self:record_node_with_current_replica(node, state, began)
+    self:resume_or_outdate_replica(node, state, is_current)
     if state.role == "none" then
         return false, ("the DRBD resource %s is not up"):format(self.name)
     elseif state.disk ~= "UpToDate" then
         return false, ("the copy is %s, not UpToDate"):format(state.disk)
     elseif not is_current then
         return false, (next(self.unsafe) and "the copy may be stale: DRBD lets %s write alone; see baton preflight"
-            or "the copy is stale: %s has written without it"):format(self.list:start_record().only_copy[self.name])
+            or "the DRBD copy is stale: %s has written data that it lacks")
+            :format(self.list:start_record().only_copy[self.name])
     end
-    return true, state.peer == "none" and "the copy is current; the peer is not connected" or "the copy is current"
+    return true, state.peer == "none" and "the DRBD copy is current; the peer is not connected" or "the copy is current"
 end
 
-local function requirement(list, name)
+local function make_replica_up_to_date_probe(list, name)
     local key = "copy_" .. name:lower():gsub("%W", "_")
     local copy = setmetatable({ name = name, list = list, unsafe = {}, checked_at = {}, alone_at = list.loaded_at },
         Copy)
     return { [list.probes[key] and key .. #list.required or key] = probe.custom { fall = 2, rise = 1,
         every = math.min(list.settings.every, EVERY_MAX), timeout = 3 * list.settings.status_deadline,
-        run = function(node) return copy:check(node) end } }
+        run = function(node) return copy:probe_replica_is_current(node) end } }
 end
 
-local function preflight_check(name)
+local function make_preflight_check(name)
     return { name = "drbd-" .. name, title = ("DRBD keeps a stale copy of %s from being promoted"):format(name),
-        advice = ("set it up as in baton-drbd(7), then: drbdadm adjust %s"):format(name),
+        advice = ("set DRBD up as described in baton-drbd(7), then run: drbdadm adjust %s"):format(name),
         run = function(node)
             if node.is_controller then
-                return false, "batond runs here: if this node dies, the writes of the other one stay suspended",
+                return false, "batond runs on this node: if it dies, the writes of the other node stay suspended",
                     "run batond on a third machine"
             end
             local result = check_settings(name, node)
-            return remote.answer(result, { [3] = true, [4] = true },
+            return remote.to_yes_no(result, { [3] = true, [4] = true },
                 { yes = "protocol C, and fencing by Baton", no = result.out:match "[^\n]+" or result.detail })
         end }
 end
 
---- Being primary for a DRBD resource, which must be up on both nodes: `drbd.primary { "books" }`. It adds the
---- requirement copy_NAME. Raises an error unless the group has two nodes and a controller.
----@param options { [1]: string }  also the options of resource.new
+--- Returns a resource that makes the node primary for a DRBD resource, which must be up on both nodes: `drbd.primary {
+--- "books" }`. Adds the requirement copy_NAME. Raises an error unless the group has two nodes and a controller.
+---@param options { [1]: string }  the name of the DRBD resource, and the options of resource.new
 ---@return Resource
 function drbd.primary(options)
     local name = options[1]
@@ -167,15 +170,17 @@ function drbd.primary(options)
             .. "see baton-drbd(7)"):format(name), 0)
     end
     return resource.new({
-        kind = "drbd", name = name, system = "linux", thing = "service:drbd:" .. name, disk = true,
+        kind = "drbd", name = name, system = "linux", sim_name = "service:drbd:" .. name, disk = true,
         status_is_proof = true, start_timeout = TIMEOUT, stop_timeout = TIMEOUT,
         start = remote.shell(START, name, HANDLER), stop = remote.shell(STOP, name, ""),
         kill = remote.shell(STOP, name, ""), status = remote.shell(STATUS, name, ""),
-        checks = { preflight_check(name) }, requires = function(list) return requirement(list, name) end,
+        checks = { make_preflight_check(name) },
+        requires = function(list) return make_replica_up_to_date_probe(list, name) end,
     }, options)
 end
 
---- <drbd name=/>
+--- Returns the resource of <drbd name=/>.
+---@param element table  an entry of group.resources
 ---@return Resource
 function drbd.from_xml(element)
     local options = resource.read_attributes(element, { name = "string!" },

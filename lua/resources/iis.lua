@@ -1,8 +1,9 @@
---- IIS on a Windows node: an application pool, and the web sites that it serves.
+--- The resource kind for an IIS application pool on Windows nodes.
 
 local powershell = require "powershell"
 local remote     = require "remote"
 local resource   = require "resource"
+local tables     = require "tables"
 
 local iis = {}
 
@@ -12,22 +13,22 @@ local STOP = POOL .. script_file "iis/stop.ps1"
 local STATUS = POOL .. script_file "iis/status.ps1"
 local BINDINGS = script_file "iis/bindings.ps1"
 
---- An application pool. It is not exclusive: IIS starts its pools at boot, and keeps one with an open WebSocket in
---- "Stopping" for 90 s. Its port belongs to HTTP.sys, which listens whether or not the pool runs.
----@param options table  its name, then options of resource.new: { "SmarterMail" }
+--- Returns the resource for an application pool. A pool is not exclusive: IIS starts its pools at boot, and keeps one
+--- with an open WebSocket in "Stopping" for 90 s. Its port belongs to HTTP.sys, which listens even if it is stopped.
+---@param options table  the pool's name, then options of resource.new: { "SmarterMail" }
 ---@return Resource
 function iis.pool(options)
     local name = options[1]
     return resource.new({
-        kind = "iis-pool", name = "pool " .. name, system = "windows", thing = "service:pool-" .. name,
+        kind = "iis-pool", name = "pool " .. name, system = "windows", sim_name = "service:pool-" .. name,
         exclusive = false, shared_port = true,
         start = powershell.request(START, name), stop = powershell.request(STOP, name),
         status = powershell.request(STATUS, name),
     }, options)
 end
 
---- The resource of <iis-pool name="SmarterMail"/>.
----@param element table  of group.resources
+--- Returns the resource of <iis-pool name="SmarterMail"/>.
+---@param element table  an entry of group.resources
 ---@return Resource
 function iis.from_xml(element)
     local options = resource.read_attributes(element, { name = "string!" })
@@ -35,21 +36,17 @@ function iis.from_xml(element)
     return iis.pool(options)
 end
 
---- What the web sites of a pool are bound to: "10.9.0.100:80:" each; nil and why. Waits.
+--- Lists the HTTP bindings of the web sites of an application pool. Waits for the node.
 ---@param node Node
 ---@param pool string
----@return string[]?
+---@return string[]? bindings  such as "10.9.0.100:80:"; nil on an error
 ---@return string? why
-function iis.bindings(node, pool)
+function iis.list_bindings(node, pool)
     local result = powershell.run(node, { timeout = 25 }, BINDINGS, pool)
     if not result.ok then
-        return remote.unanswered(result)
+        return remote.to_unknown(result)
     end
-    local list = {}
-    for binding in result.out:gmatch "binding (%S*)" do
-        list[#list + 1] = binding
-    end
-    return list
+    return tables.list_matches(result.out, "binding (%S*)")
 end
 
 return iis

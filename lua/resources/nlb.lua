@@ -1,8 +1,8 @@
---- Windows Network Load Balancing: the node's part of the cluster, which has the floating address.
+--- The resource kind for a node of a Windows Network Load Balancing (NLB) cluster, which carries the floating address.
 --
--- In this set-up one node of the cluster is started at a time (filtering mode Single Host, initial
--- host state Stopped), so the node that is started has the address. The source document's prose
--- puts the interface name into -HostName; its scripts have it right, and so has this.
+-- Only one node of the cluster is started at a time (filtering mode Single Host, initial host state Stopped), so the
+-- started node has the address. The text of SmarterTools' failover guide passes the interface name as -HostName. That
+-- is a mistake; this module follows the guide's scripts.
 
 local powershell = require "powershell"
 local remote     = require "remote"
@@ -22,26 +22,26 @@ local FACTS = NODE .. script_file "nlb/facts.ps1"
 
 local THIS_COMPUTER, ONLY_INTERFACE = "", ""
 
--- The states in which an NLB node is not ready for a move: what each means, and what to do.
+-- For each state in which an NLB node is not ready for a move: the message and the advice.
 local UNREADY = {
     starting = { "its NLB node is converging",
-        "if that lasts, the nodes differ in their port rules or priorities: nlb.exe query says how" },
+        "if this persists, the nodes differ in their port rules or priorities: see nlb.exe query" },
     stopping = { "its NLB node is draining, and takes no new clients",
         "Start-NlbClusterNode lets it serve again, Stop-NlbClusterNode ends the drain" },
     failed = { "its NLB node is misconfigured",
-        "correct it in Network Load Balancing Manager, Host Properties; then nlb.exe reload" },
+        "correct the node's Host Properties in Network Load Balancing Manager; then nlb.exe reload" },
 }
 
-local function short(name)
+local function strip_domain(name)
     return name:match "^[^.]*"
 end
 
-local function check_state(r, node)
+local function check_nlb_node_ready(r, node)
     local state, detail = resource.status(r, node)
     if UNREADY[state] then
         return false, UNREADY[state][1], ("on %s: %s"):format(node.name, UNREADY[state][2])
     elseif detail:find "^NLB is bound to" then
-        local fix = detail:find "several" and "name the one of this group" or "correct or remove the name"
+        local fix = detail:find "several" and "name this group's interface" or "name the group's NLB network interface"
         return false, detail, ('%s in the configuration: <set name="interface" value="%s"/> of the policy, or '
             .. "interface= of <nlb>"):format(fix, detail:match "'([^']*)'")
     elseif detail:find "NetworkLoadBalancingClusters" then
@@ -54,8 +54,8 @@ local function check_state(r, node)
     return true, state == "running" and "its NLB node is started" or "its NLB node is stopped"
 end
 
--- Microsoft's reference has -Timeout in minutes for some versions of Windows, and in seconds for others, so the time
--- is kept here. The stop that follows ends what is still connected.
+-- Drains the NLB node for at most `seconds`. The time is measured here, because Microsoft documents -Timeout in minutes
+-- for some versions of Windows and in seconds for others. The following stop ends the remaining connections.
 local function drain(r, node, interface, seconds)
     local ends = now() + seconds
     local result = powershell.run(node, { timeout = seconds, effect = "address.delete" }, DRAIN, interface,
@@ -66,36 +66,36 @@ local function drain(r, node, interface, seconds)
 end
 
 ---@class NlbOptions
----@field interface? string  of the cluster; needed only on a server that is in several clusters
----@field drain? number      minutes for open connections to end, before a healthy node is stopped (0)
+---@field interface? string  the cluster's interface; needed only on a server that is in several clusters
+---@field drain? number      minutes for open connections to end before a healthy node is stopped (default 0)
 ---@field start_timeout? number  seconds
 ---@field stop_timeout? number   seconds, after the drain
 
---- The server's node of the cluster. It carries all addresses of the group. It is stopped before all other
---- resources, wherever it stands in the list, as in the source document.
+--- Returns the resource for the server's NLB node, which carries all addresses of the group. It is stopped before all
+--- other resources, whatever its position in the list, as in SmarterTools' failover guide.
 ---@param options? NlbOptions
 ---@return Resource
 function nlb.node(options)
     options = options or {}
     local interface, drain_s = options.interface or ONLY_INTERFACE, math.ceil((options.drain or 0) * 60)
-    local function command(script, effect)
+    local function make_nlb_request(script, effect)
         local request = powershell.request(script, interface, THIS_COMPUTER)
         request.effect = effect
         return request
     end
     local r
     r = resource.new({
-        kind = "nlb", name = "NLB node", system = "windows", thing = "address", address = true, stops_first = true,
+        kind = "nlb", name = "NLB node", system = "windows", sim_name = "address", address = true, stops_first = true,
         status_is_proof = true,
-        start = command(START, "address.add"), stop = command(STOP, "address.delete"), status = command(STATUS),
-        autostart = command(AUTOSTART), interface = interface,
+        start = make_nlb_request(START, "address.add"), stop = make_nlb_request(STOP, "address.delete"),
+        status = make_nlb_request(STATUS), autostart = make_nlb_request(AUTOSTART), interface = interface,
         before_stop = drain_s > 0 and function(node)
-            if node.state == "Active" then -- A failover does not wait for clients that are served badly.
+            if node.state == "Active" then -- A failover from an unhealthy node does not drain.
                 drain(r, node, interface, drain_s)
             end
         end or nil,
         checks = { { name = "nlb-state", title = "the NLB node can be started and stopped", timeout = 60,
-            run = function(node) return check_state(r, node) end } },
+            run = function(node) return check_nlb_node_ready(r, node) end } },
     }, options)
     if drain_s > 0 then
         r.stop_timeout = (r.stop_timeout or 30) + drain_s
@@ -103,8 +103,8 @@ function nlb.node(options)
     return r
 end
 
---- The resource of <nlb interface="WAN" drain="5"/>.
----@param element table  of group.resources
+--- Returns the resource of <nlb interface="WAN" drain="5"/>.
+---@param element table  an entry of group.resources
 ---@return Resource
 function nlb.from_xml(element)
     return nlb.node(resource.read_attributes(element, { interface = "string", drain = "number" }))
@@ -112,87 +112,88 @@ end
 
 local NEIGHBOUR = script_file "nlb/neighbour.sh"
 
-local met = {} -- by address: the cluster itself has answered here; else a router may do so for it, by proxy ARP
+-- The addresses for which the cluster's own MAC address has been seen. For any other address, a foreign MAC address may
+-- be that of a router with proxy ARP.
+local has_seen_cluster = {}
 
---- The MAC address of another machine that answers for an address of the cluster, as the monitor knows it. For
---- floating_ip.add_further. Waits.
----@param _ Node  the monitor asks, not the node
----@param place Address
----@return string? mac
----@return boolean ours  the cluster answers for it
-function nlb.another_has(_, place)
-    local result = exec { command = { "sh", "-c", NEIGHBOUR, "sh", place.ip }, timeout = 3,
-        asks = #group.addresses > 1 and ("address:%s.free"):format(place.ip) or "address.free" }
-    met[place.ip] = met[place.ip] or result.ok
-    local other = met[place.ip] and result.failed and result.code == 1
+--- Looks in the controller's neighbour table for another machine that answers for an address of the cluster. Meant for
+--- `find_conflict` of floating_ip.add_address_probes. Waits for the result.
+---@param _ Node  unused: the check runs on the controller
+---@param entry Address
+---@return string? mac  the other machine's MAC address; nil if none is seen
+---@return boolean is_cluster  the cluster answers for the address
+function nlb.find_conflict(_, entry)
+    local result = exec { command = { "sh", "-c", NEIGHBOUR, "sh", entry.ip }, timeout = 3,
+        query = #group.addresses > 1 and ("address:%s.free"):format(entry.ip) or "address.free" }
+    has_seen_cluster[entry.ip] = has_seen_cluster[entry.ip] or result.ok
+    local other = has_seen_cluster[entry.ip] and result.failed and result.code == 1
     return other and (result.out:match "[%x:]+" or "another machine") or nil, result.ok
 end
 
---- A probe of the active node, for `tolerated` of fitness.needs and `taken` of guards.better_place: it fails if
---- another machine answers for the cluster's first address, with that one's MAC address. The monitor asks its own
---- table of neighbours, so it sees that only in the cluster's network. Nothing is announced: a cluster has the same
---- MAC address whichever node is started.
----@param spec { every: number }  seconds
+--- Returns a probe of the active node that fails, with the MAC address, if another machine answers for the cluster's
+--- first address. It reads the controller's neighbour table, so it works only in the cluster's network. Nothing is
+--- announced, because the cluster's MAC address is the same on every node. Use it in `tolerated` of health.needs.
+---@param spec { every: number }  the interval in seconds
 ---@return Probe
 function nlb.address_probe(spec)
-    local place = group.addresses[1]
+    local entry = group.addresses[1]
     return probe.custom {
         every = spec.every, timeout = 4, fall = 2, rise = 1, on = "active", pure = true,
         run = function(node)
-            local mac, ours = nlb.another_has(node, place)
+            local mac, is_cluster = nlb.find_conflict(node, entry)
             if mac then
-                return false, ("%s has %s, too: remove the address there"):format(mac, place.ip)
+                return false, ("%s also has the address %s: remove it from that machine"):format(mac, entry.ip)
             end
-            return true, (ours and "the cluster answers for " or "no other machine is seen with ") .. place.ip
+            return true, (is_cluster and "the cluster answers for " or "no other machine is seen with the address ")
+                .. entry.ip
         end,
     }
 end
 
---- Is the NLB node of `node` started, according to another node? `node` must have its computer's name. Waits.
----@param other Node
----@param node Node
+--- Checks from another node whether the NLB node of `node` is started. Waits for `other`.
+---@param other Node  the node that runs the check
+---@param node Node  the node to check; its name must be its Windows computer name
 ---@param interface? string
----@param timeout number
----@return boolean? started  nil: it can't say
+---@param timeout number  seconds
+---@return boolean? started  nil if unknown
 ---@return string detail
-function nlb.look_from(other, node, interface, timeout)
-    local fields = { timeout = timeout, asks = node.name .. ".address.up" }
-    return remote.answer(powershell.run(other, fields, IS_STARTED, interface or ONLY_INTERFACE, short(node.name)),
-        { [3] = true }, { yes = "its NLB node is started", no = "its NLB node is stopped" })
+function nlb.check_remotely(other, node, interface, timeout)
+    local fields = { timeout = timeout, query = node.name .. ".address.up" }
+    local result = powershell.run(other, fields, IS_STARTED, interface or ONLY_INTERFACE, strip_domain(node.name))
+    return remote.to_yes_no(result, { [3] = true }, { yes = "its NLB node is started", no = "its NLB node is stopped" })
 end
 
---- Stop `node`'s part of the cluster from another node. Waits. To see whether it stopped, use
---- look_from.
----@param other Node
+--- Stops the NLB node of `node` from another node. Waits for `other`. Use nlb.check_remotely to verify the stop.
+---@param other Node  the node that runs the stop command
 ---@param node Node
 ---@param interface? string
----@param timeout number
+---@param timeout number  seconds
 ---@return boolean done
 ---@return string why
-function nlb.stop_from(other, node, interface, timeout)
+function nlb.stop_remotely(other, node, interface, timeout)
     local fields = { timeout = timeout, effect = node.name .. ".address.delete" }
-    local result = powershell.run(other, fields, STOP, interface or ONLY_INTERFACE, short(node.name))
-    return result.ok, remote.complaint(result)
+    local result = powershell.run(other, fields, STOP, interface or ONLY_INTERFACE, strip_domain(node.name))
+    return result.ok, remote.format_error(result)
 end
 
----@class NlbFacts  fields that the cluster does not report are nil
----@field computer? string  as the cluster calls the node
----@field mode? string      of the cluster: "MULTICAST"
+---@class NlbFacts  the settings of an NLB node and its cluster; fields that are not reported are nil
+---@field computer? string  the node's name in the cluster
+---@field mode? string      the cluster's operation mode: "MULTICAST"
 ---@field initial? string   the node's initial host state: "Stopped"
 ---@field priority? string
 ---@field vip string[][]      the cluster's addresses: { "10.9.0.100", "255.255.255.0" }
----@field address string[][]  all addresses of its interface: { "10.9.0.1", "24" }
----@field rule string[][]     its port rules: { "0-65535", "Single", "Both" }
+---@field address string[][]  all addresses of the cluster's interface: { "10.9.0.1", "24" }
+---@field rule string[][]     the port rules: { "0-65535", "Single", "Both" }
 
---- How the node's part of the cluster is set up; nil and why. Waits.
+--- Reads the settings of the NLB node and of its cluster. Waits for the node.
 ---@param node Node
 ---@param interface? string
----@return NlbFacts?
+---@return NlbFacts? facts  nil on an error
 ---@return string? why
-function nlb.facts(node, interface)
+function nlb.read_settings(node, interface)
     local result = powershell.run(node, { timeout = 40 }, FACTS, interface or ONLY_INTERFACE, THIS_COMPUTER)
     if not result.ok then
-        return remote.unanswered(result)
+        return remote.to_unknown(result)
     end
     return powershell.parse_facts(result.out, { vip = {}, address = {}, rule = {} })
 end

@@ -1,6 +1,6 @@
---- A resource agent of the Open Cluster Framework, by the OCF Resource Agent API 1.1 and without Pacemaker.
+--- The resource kind for OCF (Open Cluster Framework) agents, by the Resource Agent API 1.1 and without Pacemaker.
 --
--- The agent is on the nodes, so its meta-data are read there: see scripts/ocf.
+-- The agents are installed on the nodes, so their meta-data are parsed there: see scripts/ocf.
 
 local commands = require "commands"
 local remote   = require "remote"
@@ -10,7 +10,7 @@ local ocf = {}
 
 local ROOT = "/usr/lib/ocf"
 
-local PROBED_INTERVAL = 30 -- seconds between two monitors of a resource that Baton's own probes watch
+local PROBED_INTERVAL = 30 -- seconds between two runs of the monitor action, if the resource also has a probe
 
 local COMMON  = script_file "linux/cgroup.sh" .. "\n" .. script_file "commands/unit.sh" .. "\n"
     .. script_file "ocf/common.sh" .. "\n"
@@ -24,12 +24,12 @@ local VALIDATE = COMMON .. script_file "ocf/validate.sh"
 local PARSER   = script_file "ocf/meta_data.awk"
 local FSTAB    = script_file "ocf/fstab.sh"
 
--- For `parameter_file`; the format takes the quoted path.
+-- Shell code that exports the parameters in `parameter_file`. %s is the quoted path.
 local READ_FILE = [[while IFS='=' read -r name value || [ -n "$name" ]; do
     case $name in [!#]*) export "OCF_RESKEY_$name=$value" ;; esac
 done <%s || exit 5]]
 
-local function index_words(lists)
+local function invert_word_lists(lists)
     local index = {}
     for value, words in pairs(lists) do
         for word in words:gmatch "%S+" do
@@ -42,31 +42,31 @@ end
 local REPLICATED = "it chooses the primary of a replicated database through Pacemaker's attributes, and Baton has no "
     .. "roles. Keep Pacemaker, or use the database's own tool, such as Patroni for PostgreSQL"
 
--- The agents of resource-agents 4.12 that are known to need Pacemaker. meta_data.awk judges all others.
-local NEEDS_PACEMAKER = index_words {
+-- The agents of resource-agents 4.12 that need Pacemaker, with the reason. meta_data.awk checks all other agents.
+local NEEDS_PACEMAKER = invert_word_lists {
     [REPLICATED] = "galera mariadb redis pgsqlms",
-    ["it runs on several nodes at once, with roles that Pacemaker assigns"] =
+    ["this agent runs on several nodes at once, with roles that Pacemaker assigns"] =
         "Stateful conntrackd mpathpersist sg_persist rabbitmq-cluster rabbitmq-server-ha",
-    ["it only reports to Pacemaker. To keep the group off a node, use <require>"] = "ClusterMon NodeUtilization "
+    ["this agent only reports to Pacemaker. To keep a group off a node, use <require>"] = "ClusterMon NodeUtilization "
         .. "SysInfo azure-events azure-events-az ethmonitor lxd-info machine-info openstack-info ovsmonitor pingd "
         .. "storage-mon",
-    ["it reads Pacemaker's attributes of the node. Use <commands> with the program openstack"] =
+    ["this agent reads Pacemaker's node attributes. Use <commands> with the program openstack"] =
         "openstack-cinder-volume openstack-floating-ip openstack-virtual-ip",
-    ["it is promoted by Pacemaker. Use <drbd>; see baton-drbd(7)"] = "drbd",
+    ["this agent relies on Pacemaker to promote it. Use <drbd>; see baton-drbd(7)"] = "drbd",
 }
 
--- These name Pacemaker's programs or roles, but need them only for replication.
-local WORKS_ALONE = index_words { [true] = "SAPDatabase SAPInstance VirtualDomain Xen db2 mysql pgsql" }
+-- These OCF agents mention Pacemaker's programs or roles, but need them only for replication.
+local WORKS_ALONE = invert_word_lists { [true] = "SAPDatabase SAPInstance VirtualDomain Xen db2 mysql pgsql" }
 
-local DISKS = index_words { [true] = "Filesystem LVM LVM-activate Raid1 ZFS crypt gcp-pd-move iscsi mdraid "
+local DISKS = invert_word_lists { [true] = "Filesystem LVM LVM-activate Raid1 ZFS crypt gcp-pd-move iscsi mdraid "
     .. "scsi2reservation sfex vdo-vol" }
 
-local function find_need_for_pacemaker(provider, name, parameters)
+local function explain_why_agent_needs_pacemaker(provider, name, parameters)
     local is_replicated = name == "pgsql" and (parameters.rep_mode or "none") ~= "none"
         or name == "mysql" and parameters.replication_user
     local is_known = provider == "heartbeat" or provider == "linbit"
     return is_known and (is_replicated and REPLICATED or NEEDS_PACEMAKER[name])
-        or provider == "pacemaker" and name ~= "Dummy" and "it is a part of Pacemaker"
+        or provider == "pacemaker" and name ~= "Dummy" and "this OCF agent is a part of Pacemaker"
 end
 
 local function encode_environment(options, provider, agent)
@@ -88,8 +88,9 @@ local function encode_environment(options, provider, agent)
     return to_base64(table.concat(lines, "\n"))
 end
 
--- FNV-1a. After an edit, the old and the new parameters must not share their results on a node.
-local function hash(text)
+-- Returns the FNV-1a hash of a text. It is part of the name of the state directory on a node, so that old and new
+-- parameters do not share cached results after an edit.
+local function hash_fnv1a(text)
     local value = 0x811c9dc5
     for i = 1, #text do
         value = (value ~ text:byte(i)) * 0x1000193 & 0xffffffff
@@ -99,72 +100,72 @@ end
 
 -- Preflight -----------------------------------------------------------------------------------------------------
 
-local function mentions(text, word)
+local function contains(text, word)
     return word ~= nil and text:find(word, 1, true) ~= nil
 end
 
--- Could the agent's complaint in `output` come from the absence of the earlier resource?
-local function may_depend_on(earlier, r, parameters, output)
-    if mentions(output, earlier.directory) then
+-- Returns true if the agent's error in `output` may be caused by the resource `earlier` not running.
+local function may_error_be_due_to_dependency(earlier, r, parameters, output)
+    if contains(output, earlier.directory) then
         return true
     elseif output:find "couldn't find command" or output:find "binary not" or output:find "program not found" then
         return false
     elseif earlier.address then
-        return mentions(output, earlier.name) or output:find "address" ~= nil
+        return contains(output, earlier.name) or output:find "address" ~= nil
     end
     for _, value in pairs(parameters) do
-        if mentions(tostring(value), earlier.directory) then
+        if contains(tostring(value), earlier.directory) then
             return true
         end
     end
     return earlier.disk and r.disk or earlier.kind == "commands"
 end
 
-local function validation(r, list, command, parameters)
+local function make_validate_all_check(r, list, command, parameters)
     return { name = "ocf-" .. r.name, title = ("the agent of %s accepts its parameters"):format(r.name), timeout = 120,
         run = function(node)
-            local result = node:exec { command = command, timeout = 100, asks = "validation" }
+            local result = node:exec { command = command, timeout = 100, query = "validation" }
             local reason = result.out:match "^[^\n]*"
             if result.ok then
                 return true, "validate-all has passed"
             elseif result.code == 3 then
                 return false, reason, ("correct the resource %s, or the agent on %s"):format(r.name, node.name)
             elseif result.code ~= 4 then
-                return remote.unanswered(result)
+                return remote.to_unknown(result)
             end
             for _, earlier in ipairs(list) do
                 if earlier == r then
                     break
-                elseif may_depend_on(earlier, r, parameters, result.out)
+                elseif may_error_be_due_to_dependency(earlier, r, parameters, result.out)
                     and resource.status(earlier, node) ~= "running" then
-                    return true, ("checked only as far as possible without %s: %s"):format(earlier.name, reason)
+                    return true, ("only partly checked, because %s is not running: %s"):format(earlier.name, reason)
                 end
             end
-            return false, reason, ("correct that on %s, or the parameters of %s"):format(node.name, r.name)
+            return false, reason, ("correct the problem on %s, or the parameters of %s"):format(node.name, r.name)
         end }
 end
 
-local function fstab_check(r)
+local function make_fstab_check(r)
     return { name = "fstab-" .. r.name, title = r.directory .. " is not mounted at boot",
         advice = "add noauto to its line in /etc/fstab, or remove that line",
         run = function(node)
-            return remote.answer(node:exec { command = remote.shell(FSTAB, r.directory), timeout = 20 }, { [3] = true },
-                { yes = "not by /etc/fstab", no = "/etc/fstab mounts it" })
+            return remote.to_yes_no(node:exec { command = remote.shell(FSTAB, r.directory), timeout = 20 },
+                { [3] = true }, { yes = "/etc/fstab does not mount the directory", no = "/etc/fstab mounts it" })
         end }
 end
 
--- The kind ------------------------------------------------------------------------------------------------------
+-- The resource kind ---------------------------------------------------------------------------------------------
 
 ---@class OcfOptions
 ---@field name string
 ---@field agent string  "Filesystem", or with its provider: "heartbeat:Filesystem", "ocf:heartbeat:Filesystem"
 ---@field parameters? table<string, string|number|boolean>
----@field parameter_file? string  a file on the nodes with more parameters, such as passwords: a NAME=VALUE on each line
----@field interval? number  seconds between two monitors while all is well; if missing, 30 for a resource with a
----  port or a probe, and else that of the meta-data
+---@field parameter_file? string  a file on the nodes with more parameters, such as passwords; one NAME=VALUE per line
+---@field interval? number  seconds between two runs of the monitor action; by default 30 for a resource with a port or
+---   a probe, and otherwise the interval in the agent's meta-data
 
---- A resource that an OCF agent starts, stops and monitors. Raises an error for an agent that is known to need
---- Pacemaker. A wrong parameter shows on the nodes: preflight fails, and the resource is not started.
+--- Returns a resource that an OCF agent starts, stops and monitors. Raises an error for an agent that is known to need
+--- Pacemaker. A wrong parameter is detected on the nodes: preflight fails, and the resource is not started.
 ---@param options OcfOptions  also the options of resource.new
 ---@return Resource
 function ocf.agent(options)
@@ -177,7 +178,7 @@ function ocf.agent(options)
     if not agent then
         error(('ocf %s: %q is not an agent, such as "Filesystem" or "PROVIDER:NAME"'):format(name, options.agent), 0)
     end
-    local reason = find_need_for_pacemaker(provider, agent, parameters)
+    local reason = explain_why_agent_needs_pacemaker(provider, agent, parameters)
     if reason then
         error(("ocf %s: the agent %s needs Pacemaker: %s"):format(name, agent, reason), 0)
     end
@@ -185,20 +186,24 @@ function ocf.agent(options)
     local environment = encode_environment(options, provider, agent)
     local is_probed = options.port or options.probe or options.probes or options.check
     local interval = math.ceil(options.interval or is_probed and PROBED_INTERVAL or 0)
-    local function command(script)
-        return remote.shell(script, commands.unit_name(name), environment, path, PARSER, interval, hash(environment))
+    local function make_agent_command(script)
+        return remote.shell(script, commands.unit_name(name), environment, path, PARSER, interval,
+            hash_fnv1a(environment))
     end
     return resource.new({
         kind = "ocf", name = name, system = "linux", disk = DISKS[agent], tripwire = true,
         directory = agent == "Filesystem" and parameters.directory and parameters.directory:gsub("(.)/+$", "%1") or nil,
-        start = command(START), stop = command(STOP), kill = command(KILL), status = command(STATUS),
+        start = make_agent_command(START), stop = make_agent_command(STOP),
+        kill = make_agent_command(KILL), status = make_agent_command(STATUS),
         checks = function(r, list)
-            return { validation(r, list, command(VALIDATE), parameters), r.directory and fstab_check(r) }
+            return { make_validate_all_check(r, list, make_agent_command(VALIDATE), parameters),
+                r.directory and make_fstab_check(r) }
         end,
     }, options)
 end
 
---- <ocf name= agent= interval= parameter-file=> with a <set name= value=/> for each parameter
+--- Returns the resource of <ocf name= agent= interval= parameter-file=>, with a <set name= value=/> per parameter.
+---@param element table  an entry of group.resources
 ---@return Resource
 function ocf.from_xml(element)
     local options = resource.read_attributes(element,

@@ -1,8 +1,8 @@
---- Postfix, as the distribution's unit or as an instance with a configuration of its own.
+--- The resource for Postfix, either as the distribution's systemd unit or as an instance with its own configuration.
 --
--- `postfix status` ends with 1 both when it is stopped and when it could not find out. And it takes the
--- master daemon's lock to see whether that is free, so of two who ask at once one is told that it runs.
--- So the lock is asked for here, and where it is not free the master must be alive, too.
+-- `postfix status` is not used. It exits with 1 both when Postfix is stopped and on an error. It also tests the master
+-- daemon's lock by taking it, so one of two concurrent calls wrongly reports "running". The status script tests the
+-- lock itself and, if the lock is held, also requires a live master process.
 
 local commands = require "commands"
 local remote   = require "remote"
@@ -11,15 +11,15 @@ local systemd  = require "systemd"
 
 local postfix = {}
 
-local LOOK = script_file "postfix/status.sh" .. "\n"
+local READ_STATUS = script_file "postfix/status.sh" .. "\n"
 local START = 'postfix -c "$1" start'
-local STATUS = LOOK .. "exit $?"
-local STOP = LOOK .. script_file "postfix/stop.sh"
-local KILL = LOOK .. script_file "postfix/kill.sh"
+local STATUS = READ_STATUS .. "exit $?"
+local STOP = READ_STATUS .. script_file "postfix/stop.sh"
+local KILL = READ_STATUS .. script_file "postfix/kill.sh"
 
---- Postfix as a resource or a requirement.
+--- Returns a Postfix instance, for use as a resource or a requirement.
 ---@param options? { config?: string }  also the options of resource.new. config: the configuration directory of an
----  instance that systemd does not know; without it, postfix.service
+---   instance that systemd does not manage; by default postfix.service is used
 ---@return Resource
 function postfix.instance(options)
     local config = options and options.config
@@ -31,14 +31,14 @@ function postfix.instance(options)
         kill = argument .. KILL, status = argument .. STATUS }, options)
 end
 
---- A probe that fails if the master process is dead. An smtpd that survives its master keeps the port open, and an SMTP
---- probe can't tell that from a busy server. The node is asked only while the SMTP probe is overdue.
+--- Returns a probe that fails if Postfix's master process is dead. An smtpd that outlives its master keeps the port
+--- open, which looks like a busy server to an SMTP probe. The node is checked only while the SMTP probe is overdue.
 ---@param spec { smtp: string, overdue: number, config?: string }  smtp: the name of the SMTP probe. overdue: seconds
----  since its last result
+---   since its last result. config: the configuration directory (default /etc/postfix)
 ---@return Probe
 function postfix.master_probe(spec)
     local request = { command = remote.shell(STATUS, spec.config or "/etc/postfix"), timeout = 3,
-        asks = "service:postfix.running" }
+        query = "service:postfix.running" }
     return probe.custom { on = "active", timeout = 4, fall = 2, rise = 1, pure = true, run = function(node)
         local smtp = node[spec.smtp]
         if smtp.status == "ok" and smtp.seen_for > spec.overdue and node:exec(request).code == 3 then

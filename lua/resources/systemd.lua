@@ -1,4 +1,5 @@
---- A systemd unit, with the units that stop with it, trigger it or are triggered by it. Also a .mount or a .target.
+--- The resource kind for a systemd unit, also a .mount or a .target. The resource includes the units that stop with
+--- that unit, trigger it or are triggered by it.
 
 local remote   = require "remote"
 local resource = require "resource"
@@ -14,11 +15,12 @@ local KILL    = STATE .. script_file "systemd/kill.sh"
 local STATUS  = STATE .. script_file "systemd/status.sh"
 local EXPLAIN = STATE .. JOURNAL .. script_file "systemd/explain.sh"
 
---- Scripts for the unit $1, for another kind whose processes are in a unit.
+--- The status and kill scripts for the unit $1, for other resource kinds whose processes run in a unit.
 systemd.scripts = { status = STATUS, kill = KILL }
 
---- A unit: `systemd.unit { "postgresql@15-main", port = 5432 }`.
----@param options string|{ [1]: string, name?: string }  also the options of resource.new. name: as status shows it
+--- Returns the resource for a unit: `systemd.unit { "postgresql@15-main", port = 5432 }`.
+---@param options string|{ [1]: string, name?: string }  the unit, and the options of resource.new. name: the resource's
+---   name in the status (default: the unit)
 ---@return Resource
 function systemd.unit(options)
     options = type(options) == "string" and { options } or options
@@ -26,6 +28,7 @@ function systemd.unit(options)
     if type(unit) ~= "string" then
         error('systemd.unit needs the name of a unit: systemd.unit { "postgresql.service" }', 2)
     end
+    resource.check_keys("systemd.unit", options, "name, …")
     local mount = unit:match "^(.*)%.mount$"
     local directory = mount and "/" .. mount:gsub("%-", "/"):gsub("\\x(%x%x)", function(hex)
         return string.char(tonumber(hex, 16))
@@ -34,11 +37,12 @@ function systemd.unit(options)
         kind = "unit", name = options.name or unit, system = "linux", unit = unit, disk = mount and true,
         directory = directory, status_is_proof = true,
         start = remote.shell(START, unit), stop = remote.shell(STOP, unit), kill = remote.shell(KILL, unit),
-        status = remote.shell(STATUS, unit), explain = { command = remote.shell(EXPLAIN, unit), asks = "journal" },
+        status = remote.shell(STATUS, unit), explain = { command = remote.shell(EXPLAIN, unit), query = "journal" },
     }, options)
 end
 
---- <unit name=/>
+--- Returns the resource of <unit name=/>.
+---@param element table  an entry of group.resources
 ---@return Resource
 function systemd.from_xml(element)
     local options = resource.read_attributes(element, { name = "string!" })

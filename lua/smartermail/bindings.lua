@@ -1,6 +1,5 @@
---- What a node listens on: are ports and web sites bound to the clients' addresses, and to no other?
+--- Checks that mail ports and IIS sites are bound to the floating addresses only.
 
-local cross_platform    = require "cross_platform"
 local iis     = require "iis"
 local remote  = require "remote"
 local windows = require "windows"
@@ -9,8 +8,8 @@ local bindings = {}
 
 local LISTENERS = "ss -Hltn"
 
--- The floating addresses: as a list, and by themselves as keys.
-local function wanted()
+-- Returns the floating addresses in a table that is both a list and a set.
+local function list_floating_ips()
     local ips = {}
     for i, one in ipairs(group.addresses) do
         ips[i], ips[one.ip] = one.ip, true
@@ -18,18 +17,18 @@ local function wanted()
     return ips
 end
 
---- The floating addresses for a sentence: "10.9.0.100, fd00::100". nil if the group has none.
----@return string?
-function bindings.addresses()
-    return group.floating and table.concat(wanted(), ", ")
+--- Formats the floating addresses for a message: "10.9.0.100, fd00::100".
+---@return string? text  nil if the group has none
+function bindings.format_floating_ips()
+    return group.floating and table.concat(list_floating_ips(), ", ")
 end
 
--- Lines of ss ("LISTEN 0 100 10.9.0.100:25 …"), or "10.9.0.100 25".
-local function listeners(node)
-    local result = cross_platform.is_windows(node) and windows.listeners(node)
+-- Returns the node's listening sockets, from lines of ss ("LISTEN 0 100 10.9.0.100:25 …") or Windows ("10.9.0.100 25").
+local function list_listeners(node)
+    local result = remote.is_windows(node) and windows.list_listeners(node)
         or node:exec { command = remote.shell(LISTENERS), timeout = 25 }
     if not result.ok then
-        return remote.unanswered(result)
+        return remote.to_unknown(result)
     end
     local list = {}
     for line in result.out:gmatch "[^\r\n]+" do
@@ -44,25 +43,25 @@ local function listeners(node)
     return list
 end
 
----@class Bound
----@field wrong string[]    "0.0.0.0:25": bound to another address
----@field missing? string   "not bound to 10.9.0.100: 143, 587"
+---@class PortBindings
+---@field wrong string[]    sockets that are bound to another address: "0.0.0.0:25"
+---@field missing? string   a message about ports that are not bound: "not bound to 10.9.0.100: 143, 587"
 
---- How the ports are bound. nil and why if it can't be found out. Waits.
+--- Finds the ports that are bound to a wrong address, or not bound at all. Waits for the node.
 ---@param node Node
 ---@param ports integer[]
 ---@param optional? integer[]  ports that may be closed
----@return Bound?
+---@return PortBindings? found  nil on an error
 ---@return string? why
-function bindings.ports(node, ports, optional)
-    local list, why = listeners(node)
+function bindings.find_misbound_ports(node, ports, optional)
+    local list, why = list_listeners(node)
     if not list then
         return nil, why
     end
-    local ips, is, bound = wanted(), {}, { wrong = {} }
+    local ips, is_bound, bound = list_floating_ips(), {}, { wrong = {} }
     local all = table.move(ports, 1, #ports, #(optional or {}) + 1, { table.unpack(optional or {}) })
     for _, one in ipairs(list) do
-        is[one.address .. " " .. one.port] = true
+        is_bound[one.address .. " " .. one.port] = true
         for _, port in ipairs(all) do
             if one.port == port and not ips[one.address] then
                 bound.wrong[#bound.wrong + 1] = ("%s:%d"):format(one.address, port)
@@ -72,7 +71,7 @@ function bindings.ports(node, ports, optional)
     for _, ip in ipairs(ips) do
         local missing = {}
         for _, port in ipairs(ports) do
-            missing[#missing + 1] = not is[ip .. " " .. port] and port or nil
+            missing[#missing + 1] = not is_bound[ip .. " " .. port] and port or nil
         end
         if missing[1] and not bound.missing then
             bound.missing = ("not bound to %s: %s"):format(ip, table.concat(missing, ", "))
@@ -82,13 +81,13 @@ function bindings.ports(node, ports, optional)
     return bound
 end
 
---- Are all ports bound to each address, and to no other? nil if it can't be found out. Waits.
+--- Checks that all ports are bound to each floating address, and to no other. Waits for the node.
 ---@param node Node
 ---@param ports integer[]
----@return boolean?
+---@return boolean? passed  nil if unknown
 ---@return string detail
-function bindings.ports_are_bound(node, ports)
-    local bound, why = bindings.ports(node, ports)
+function bindings.ports_use_only_floating_ip(node, ports)
+    local bound, why = bindings.find_misbound_ports(node, ports)
     if not bound then
         return nil, why or "can't say"
     elseif #bound.wrong > 0 then
@@ -96,28 +95,27 @@ function bindings.ports_are_bound(node, ports)
     elseif bound.missing then
         return false, bound.missing
     end
-    return true, "all are bound to " .. bindings.addresses()
+    return true, "all are bound to " .. bindings.format_floating_ips()
 end
 
---- Is the web site of SmarterMail's application pool bound to floating addresses, and to no other? nil if it can't
---- be found out. Waits.
+--- Checks that the sites of SmarterMail's application pool are bound only to floating addresses. Waits for the node.
 ---@param node Node
----@return boolean?
+---@return boolean? passed  nil if unknown
 ---@return string detail
----@return string[]? bindings  "10.9.0.100:80:mail.example.org" each
-function bindings.sites_are_bound(node)
-    local pool = type(param.pool) == "string" and param.pool or "SmarterMail" -- as the policy calls it
-    local list, why = iis.bindings(node, pool)
+---@return string[]? bindings  such as "10.9.0.100:80:mail.example.org"
+function bindings.sites_use_only_floating_ip(node)
+    local pool = type(param.pool) == "string" and param.pool or "SmarterMail" -- the IIS application pool
+    local list, why = iis.list_bindings(node, pool)
     if not list then
         return nil, why or "can't say"
     end
     for _, one in ipairs(list) do
         local at = one:match "^(.*):%d+:[^:]*$" or ""
-        if not wanted()[at:gsub("^%[(.*)%]$", "%1")] then
+        if not list_floating_ips()[at:gsub("^%[(.*)%]$", "%1")] then
             return false, "bound to " .. one
         end
     end
-    return #list > 0, #list == 0 and ("no site with the application pool %s is bound"):format(pool)
+    return #list > 0, #list == 0 and ("no IIS site in the application pool %s has a binding"):format(pool)
         or table.concat(list, ", "), list
 end
 

@@ -1,14 +1,14 @@
---- Finds the paths in an XML or JSON file on a node, for the check "paths". It changes nothing.
+--- Finds the paths in an XML or JSON file on a node, for the preflight check "paths". The file is not changed.
 --
--- The file may be UTF-8, or UTF-16 with a byte order mark. Case is ignored only for ASCII letters, and the syntax is
--- not checked: `baton migrate --dry-run` does both.
+-- The file may be UTF-8, or UTF-16 with a byte order mark. Unlike `baton migrate --dry-run`, this scan ignores case
+-- only for ASCII letters, and does not check the syntax.
 
 local files  = require "files"
 local remote = require "remote"
 
 local path_scan = {}
 
-local SLICE = 4096 -- bytes that are scanned between two pauses, which renew the instruction budget
+local SLICE = 4096 -- bytes that are scanned between two sleeps; a sleep resets the limit on Lua instructions
 local OTHERS_MAX = 100
 local ENTITIES = { amp = "&", apos = "'", quot = '"', lt = "<", gt = ">" }
 local ESCAPES = { ["\\"] = "\\", ["/"] = "/" }
@@ -29,8 +29,8 @@ local function decode_escape(letter, digits)
     return (ESCAPES[letter] or "\n") .. digits
 end
 
--- For each position in the value at which the prefix of a rule stands as whole components: the longest such rule.
-local function match_rules(value, rules)
+-- Returns, for each position in `value`, the longest path rewrite rule that matches whole path components there.
+local function match_path_rewrite_rules(value, rules)
     local slashed, matches = value:gsub("\\", "/"), {}
     for _, rule in ipairs(rules) do
         local text = rule.exact and slashed or slashed:lower()
@@ -47,8 +47,8 @@ local function match_rules(value, rules)
     return matches
 end
 
-local function scan_value(scan, value)
-    local matches = match_rules(value, scan.rules)
+local function find_paths_in_value(scan, value)
+    local matches = match_path_rewrite_rules(value, scan.rules)
     for _, rule in pairs(matches) do
         scan.old = scan.old + (rule.old and 1 or 0)
     end
@@ -61,7 +61,7 @@ local function scan_value(scan, value)
     end
 end
 
--- Scans the values that are complete, and returns the rest of the text.
+-- Scans the complete XML or JSON values in `text` for paths, and returns the unscanned rest.
 local function scan_text(scan, text)
     local rest = ""
     if scan.xml then
@@ -78,14 +78,14 @@ local function scan_text(scan, text)
     end
     for value in text:gmatch '[^<>"]+' do
         if value:find "[/\\&]" then
-            scan_value(scan, (value:gsub(scan.xml and "&(#?%w+);" or "\\(.)(%x?%x?%x?%x?)",
+            find_paths_in_value(scan, (value:gsub(scan.xml and "&(#?%w+);" or "\\(.)(%x?%x?%x?%x?)",
                 scan.xml and decode_entity or decode_escape)))
         end
     end
     return rest
 end
 
-local function compile_rules(rules)
+local function compile_path_rewrite_rules(rules)
     local compiled = {}
     for _, rule in ipairs(rules) do
         for i, path in ipairs { rule.from, rule.to } do
@@ -96,14 +96,16 @@ local function compile_rules(rules)
     return compiled
 end
 
---- Counts the paths that `baton migrate` would rewrite, and lists the absolute paths that match no rule. Waits.
+--- Counts the paths that `baton migrate` would rewrite, and lists absolute paths that match no rule. Waits for the
+--- node.
 ---@param node Node
----@param path string  of the file
+---@param path string  the file to scan
 ---@param rules { from: string, to: string }[]  a rule from a path to itself allows that path
----@return { old: integer, others: string[] }? found  with the first 100 other paths; nil if the file can't be read
+---@return { old: integer, others: string[] }? found  at most 100 other paths; nil if the file can't be read
 ---@return string? why
-function path_scan.file(node, path, rules)
-    local scan = { rules = compile_rules(rules), windows = remote.is_windows(node), old = 0, others = {}, seen = {} }
+function path_scan.scan_file(node, path, rules)
+    local scan = { rules = compile_path_rewrite_rules(rules), windows = remote.is_windows(node), old = 0,
+        others = {}, seen = {} }
     local at, rest, high = 0, "", nil
     repeat
         local piece, size = files.read_piece(node, path, at)

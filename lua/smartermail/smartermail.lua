@@ -1,87 +1,76 @@
---- SmarterMail: the settings that its policies share, and probes of its ports and of its API.
+--- The settings that the SmarterMail policies share, and probes of SmarterMail's ports and API.
 
 local defaults = require "defaults"
 local json     = require "json"
-local seconds  = require "duration".words
+local seconds  = require "duration".format
 local settings = require "settings"
+local tables   = require "tables"
 
 local smartermail = {}
 
 local SETTINGS = {
-    -- Where the service listens; 0: not probed.
+    -- The ports on which SmarterMail listens; 0 disables the probe.
     smtp_port        = settings.integer(25, 0, 65535),
     submission_port  = settings.integer(587, 0, 65535),
     imap_port        = settings.integer(143, 0, 65535),
     pop3_port        = settings.integer(110, 0, 65535),
     web_port         = settings.integer(80, 0, 65535),
     web_path         = "/",
-    web_host         = settings.optional "string", -- if the site is bound to a host name
+    web_host         = settings.optional "string", -- needed if the IIS site is bound to a host name
     tls_ports        = "465,993,995", -- not probed; preflight checks their bindings and the NLB rules
-    shared_port      = false, -- true: another program listens on the first mail port, at another address
+    shared_port      = false, -- true if another program listens on the first mail port at another address
 
-    -- SmarterMail's own API (version 17 and newer); used only if url, user and secret are set.
-    api_url          = settings.optional "string", -- https, because a password is sent
-    api_user         = settings.optional "string", -- a system administrator
+    -- Settings for probing SmarterMail's own API (version 17 and newer); used only if url, user and secret are set.
+    api_url          = settings.optional "string", -- must be https, because a password is sent
+    api_user         = settings.optional "string", -- the user name of a SmarterMail system administrator
     api_secret       = settings.optional "string", -- name of the <secret> with the password
-    api_ca_file      = settings.optional "string", -- instead of the system's
-    api_services     = settings.optional "string", -- that must run, by the API's names: "smtp, imap"
+    api_ca_file      = settings.optional "string", -- CA certificates to use instead of the system's
+    api_services     = settings.optional "string", -- services that must run, as the API names them: "smtp, imap"
     api_every        = settings.number(30, 1),
-    spool_growth     = settings.number(500, 0), -- alert at this many more messages within spool_over; 0: off
+    spool_growth     = settings.number(500, 0), -- alert if the spool grows by more in spool_over seconds; 0: off
     spool_over       = settings.number(900, 1),
-    licence_days     = settings.number(14, 0), -- alert if fewer days are left; 0: off
+    licence_days     = settings.number(14, 0), -- alert if the licence ends in fewer days; 0: off
     licence_every    = settings.number(21600, 1),
-    licence_until    = settings.optional "string", -- "2027-06-30", if the API does not report it
+    licence_until    = settings.optional "string", -- the licence's end, "2027-06-30", if the API does not report it
 
     -- For preflight, baton init and baton migrate.
-    old_paths        = settings.paths(), -- prefixes besides mail_folder that became the share, comma-separated
-    local_paths      = settings.paths(), -- prefixes that each server has on its own disk
-    failover_file    = settings.path(), -- failoverConfig.xml in the service folder, or Settings/failoverConfig.json
-    copy_deadline    = settings.number(172800, 1), -- for one pass of a copy
+    old_paths        = settings.paths(), -- comma-separated prefixes, besides mail_folder, that moved to the share
+    local_paths      = settings.paths(), -- prefixes of paths that stay on each server's local disk
+    failover_file    = settings.path(), -- path of failoverConfig.xml or failoverConfig.json, if not the default
+    copy_deadline    = settings.number(172800, 1), -- timeout in seconds for one pass of a copy
 }
 
---- Read the settings of every policy, those of SmarterMail, and `rules`.
----@param rules table<string, any>  as of settings.read
----@return table<string, any>
+--- Reads the policy settings: those common to all policies, those of SmarterMail, and those in `rules`.
+---@param rules table<string, any>  additional settings, as in settings.read
+---@return table<string, any> values  by the setting's name
 function smartermail.read_settings(rules)
-    for name, rule in pairs(SETTINGS) do
-        rules[name] = rule
-    end
-    return defaults.read(rules)
+    return defaults.read(tables.merge(rules, SETTINGS))
 end
 
--- ---- Its ports -------------------------------------------------------------------------------
-
----@class SmarterMailPorts  as the shipped policies have them; 0: not asked
----@field smtp_port integer
----@field submission_port integer
----@field imap_port integer
----@field pop3_port integer
----@field web_port integer
----@field web_path string
----@field web_host? string
----@field tls_ports string|integer
+-- ---- Port probes -----------------------------------------------------------------------------
 
 local PORTS = {
     { "smtp", "smtp" }, { "submission", "smtp" }, { "imap", "imap" }, { "pop3", "pop3" }, { "web", "http" },
 }
 
--- It listens on the floating address, and on no other.
-local function via()
+-- Returns which address the port probes connect to. SmarterMail listens only on the floating address, if there is one.
+local function choose_floating_or_node_address()
     return group.floating and "floating" or "node"
 end
 
--- The certificate is not verified: the next server would have the same one.
-local function web_probe(set)
+-- Returns the probe of the web interface. The certificate is not verified, since all servers have the same one.
+local function make_web_probe(set)
     local scheme = set.web_port == 443 and "https" or "http"
     if set.web_host then
         return probe.http { url = ("%s://%s:%d%s"):format(scheme, set.web_host, set.web_port, set.web_path),
-            verify = false, via = via() }
+            verify = false, via = choose_floating_or_node_address() }
     end
-    return probe.http { scheme = scheme, port = set.web_port, path = set.web_path, verify = false, via = via() }
+    return probe.http { scheme = scheme, port = set.web_port, path = set.web_path, verify = false,
+        via = choose_floating_or_node_address() }
 end
 
---- Probes of what clients use, for `probes` of a resource: smtp, submission, imap, pop3, web.
----@param set SmarterMailPorts
+--- Returns probes of the ports that clients use, for `probes` of a resource: smtp, submission, imap, pop3 and web.
+---@param set table  the result of smartermail.read_settings
 ---@return table<string, Probe>
 function smartermail.client_probes(set)
     local probes = {}
@@ -89,14 +78,15 @@ function smartermail.client_probes(set)
         local name, kind = one[1], one[2]
         local port = set[name .. "_port"]
         if port > 0 then
-            probes[name] = name == "web" and web_probe(set) or probe[kind] { port = port, via = via() }
+            probes[name] = name == "web" and make_web_probe(set)
+                or probe[kind] { port = port, via = choose_floating_or_node_address() }
         end
     end
     return probes
 end
 
---- The ports of mail that are asked; not that of web mail, which IIS binds as it likes.
----@param set SmarterMailPorts
+--- Returns the mail ports that are probed. The web port is left out, because IIS has its own bindings.
+---@param set table  the result of smartermail.read_settings
 ---@return integer[]
 function smartermail.mail_ports(set)
     local list = {}
@@ -109,8 +99,8 @@ function smartermail.mail_ports(set)
     return list
 end
 
---- The ports of `tls_ports`.
----@param set SmarterMailPorts
+--- Parses the setting `tls_ports`. Raises an error for an entry that is not a number.
+---@param set table  the result of smartermail.read_settings
 ---@return integer[]
 function smartermail.tls_ports(set)
     local list = {}
@@ -121,36 +111,33 @@ function smartermail.tls_ports(set)
     return list
 end
 
--- ---- Its API ---------------------------------------------------------------------------------
+-- ---- The API client --------------------------------------------------------------------------
 
--- SmarterMail 17 and up. A token lives for about a quarter of an hour.
+-- Seconds for which an API token is reused. SmarterMail's tokens expire after about 15 minutes.
 local TOKEN_LIFE = 600
 
--- Seconds after a refused login. SmarterMail's brute force rules lock the account, or block the address.
+-- Seconds to wait after a refused login, so that SmarterMail does not lock the account or block the address.
 local LOGIN_PAUSE = 900
 local LOGIN_REFUSED = { [400] = true, [401] = true, [403] = true, [429] = true }
 
----@class SmarterMailApi
----@field url string           "https://mail.example.org"; https, because a password is sent
----@field user string          a system administrator
----@field secret string        name of the <secret> with the password
----@field ca_file? string
----@field verify? boolean      (true)
----@field timeout? number      seconds for one answer (5)
+local API_TIMEOUT = 5 -- seconds for one request
 
-local function host_of(node)
+local function get_api_host(node)
     return group.floating and group.floating:match("^[^/]*") or node.address
 end
 
--- Asks on behalf of all probes of one API, with one token. The question goes out with `asks` for
--- the simulated world, which has no JSON: it says yes or no.
-local function api_client(api)
+-- Returns a function that sends API requests; all API probes share it and its token. Each request has `query` for the
+-- simulator, which answers "yes" or "no" instead of JSON. Returns nil if api_url, api_user or api_secret is not set.
+local function new_api_client(set)
+    if not (set.api_url and set.api_user and set.api_secret) then
+        return nil
+    end
+    local secret_name = secret(set.api_secret)
     local token, until_time, paused_until, refusal = nil, 0, -math.huge, nil
-    local timeout = api.timeout or 5
 
-    local function call(node, path, fields)
-        fields.url, fields.connect_to = api.url:gsub("/+$", "") .. "/api/v1/" .. path, host_of(node)
-        fields.ca_file, fields.verify, fields.timeout = api.ca_file, api.verify, timeout
+    local function send_request(node, path, fields)
+        fields.url, fields.connect_to = set.api_url:gsub("/+$", "") .. "/api/v1/" .. path, get_api_host(node)
+        fields.ca_file, fields.timeout = set.api_ca_file, API_TIMEOUT
         return http(fields)
     end
 
@@ -158,57 +145,46 @@ local function api_client(api)
         if now() < paused_until then
             return false, ("%s (next login within %d s, or after `baton reload`)"):format(refusal, LOGIN_PAUSE)
         end
-        local result = call(node, "auth/authenticate-user", {
+        local result = send_request(node, "auth/authenticate-user", {
             method = "POST", headers = { ["Content-Type"] = "application/json" },
-            body = ('{"username":%s,"password":"{{secret}}"}'):format(json.quote(api.user)),
-            body_secret = api.secret, asks = "api.up",
+            body = ('{"username":%s,"password":"{{secret}}"}'):format(json.quote(set.api_user)),
+            body_secret = secret_name, query = "api.up",
         })
         local answer = result.out == "yes" and { accessToken = "simulated" } or result.ok and json.read(result.out)
         token = type(answer) == "table" and type(answer.accessToken) == "string" and answer.accessToken or nil
         until_time = now() + TOKEN_LIFE
-        refusal = result.ok and "it gives no token" or result.detail
+        refusal = result.ok and "the login response has no access token" or result.detail
         if not token and (result.ok or LOGIN_REFUSED[result.code]) then
             paused_until = now() + LOGIN_PAUSE
         end
         return token ~= nil, refusal
     end
 
-    return function(node, path, asks, read)
+    return function(node, path, sim_query, read)
         if not token or now() > until_time then
             local known, why = log_in(node)
             if not known then
                 return nil, "API login failed: " .. why
             end
         end
-        local result = call(node, path, { headers = { Authorization = "Bearer " .. token }, asks = asks })
+        local result = send_request(node, path, { headers = { Authorization = "Bearer " .. token }, query = sim_query })
         if result.out == "yes" or result.out == "no" then
             return result.out == "yes", result.detail
         elseif result.code == 401 then
             token = nil
             return nil, "the API's token has expired"
         elseif not result.ok then
-            return nil, "the API: " .. result.detail
+            return nil, "API request failed: " .. result.detail
         end
         local answer, why = json.read(result.out)
         if type(answer) ~= "table" then
-            return nil, "the API: " .. (why or "unexpected answer")
+            return nil, "invalid API response: " .. (why or "unexpected answer")
         end
         return read(answer, node)
     end
 end
 
--- ---- Do its services run?
-
-local function has(list, name)
-    for _, one in ipairs(list) do
-        if one == name then
-            return true
-        end
-    end
-    return false
-end
-
-local function services_run(wanted)
+local function make_services_running_evaluator(wanted)
     return function(answer)
         local listed = answer.services
         if type(listed) ~= "table" then
@@ -216,7 +192,7 @@ local function services_run(wanted)
         end
         local down, off = {}, {}
         for name, runs in pairs(listed) do
-            local list = has(wanted, name) and down or off
+            local list = tables.contains(wanted, name) and down or off
             list[#list + 1] = runs ~= true and name or nil
         end
         for _, name in ipairs(wanted) do
@@ -229,16 +205,14 @@ local function services_run(wanted)
         elseif #off > 0 then
             return true, "switched off: " .. table.concat(off, ", ")
         end
-        return true, "all its services run"
+        return true, "all services of SmarterMail run"
     end
 end
 
--- ---- Does its spool grow?
-
--- It grows when it has more than `growth` messages more than `over` seconds ago, and was never
--- shorter than then in between.
-local function spool_grows(growth, over)
-    local samples, whose = {}, nil
+-- Returns a parser of the API's message counts. It fails if the spool has grown by more than `growth` messages in the
+-- last `over` seconds, and was never below the initial count in that time.
+local function make_spool_growth_detector(growth, over)
+    local samples, node_name = {}, nil
 
     return function(answer, node)
         if type(answer.counts) ~= "table" then
@@ -246,11 +220,11 @@ local function spool_grows(growth, over)
         end
         local count, at = 0, now()
         for name, n in pairs(answer.counts) do
-            local is_limit = tostring(name):lower():find "limit" -- "spool_limit": 50000 stands among them
+            local is_limit = tostring(name):lower():find "limit" -- the counts include "spool_limit": 50000
             count = count + (math.type(n) and not is_limit and math.tointeger(math.floor(n)) or 0)
         end
-        if whose ~= node.name then
-            samples, whose = {}, node.name
+        if node_name ~= node.name then
+            samples, node_name = {}, node.name
         end
         samples[#samples + 1] = { at = at, count = count }
         while samples[2] and samples[2].at <= at - over do
@@ -268,38 +242,36 @@ local function spool_grows(growth, over)
     end
 end
 
--- ---- How long is it licensed?
-
 -- Days from 1970-01-01 to a date of the Gregorian calendar.
-local function day_of(year, month, day)
+local function days_since_1970(year, month, day)
     if month <= 2 then
         year, month = year - 1, month + 12
     end
     return 365 * year + year // 4 - year // 100 + year // 400 + (153 * (month - 3) + 2) // 5 + day - 719469
 end
 
--- Days from now to the date that a text begins with; nil where it begins with none that exists.
-local function days_to(text)
+-- Returns the days from now to the date at the start of `text`; nil if there is no valid date.
+local function parse_days_until(text)
     local year, month, day = text:match "^(%d%d%d%d)%-(%d%d)%-(%d%d)"
     year, month, day = tonumber(year), tonumber(month), tonumber(day)
     if year and month >= 1 and month <= 12 and day >= 1
-        and day_of(year, month, day) < day_of(year, month + 1, 1) then
-        return day_of(year, month, day) - math.floor(wall() / 86400)
+        and days_since_1970(year, month, day) < days_since_1970(year, month + 1, 1) then
+        return days_since_1970(year, month, day) - math.floor(wall() / 86400)
     end
 end
 
--- SmarterMail runs on without it, and gets no new versions.
-local function is_about_upgrades(name)
+-- Returns true for a licence field about upgrade protection. SmarterMail keeps running after that has expired.
+local function is_upgrade_protection_field(name)
     return name:find("upgrade", 1, true) ~= nil
 end
 
--- What the answer looks like is not written down: a number that has "day" in its name, or a date
--- that has "expir", at any depth; the smallest of those whose names `counts` takes.
-local function days_left(value, name, counts)
+-- Returns the smallest number of days left in an API response, among the fields whose names `counts` accepts. The
+-- format is not documented, so this takes any number with "day" in its name and any date with "expir", at any depth.
+local function find_licence_days_left(value, name, counts)
     local least
     if type(value) == "table" then
         for key, item in pairs(value) do
-            local days = days_left(item, type(key) == "string" and key:lower() or name, counts)
+            local days = find_licence_days_left(item, type(key) == "string" and key:lower() or name, counts)
             least = days and math.min(days, least or days) or least
         end
     elseif not counts(name) then
@@ -307,135 +279,100 @@ local function days_left(value, name, counts)
     elseif math.type(value) and name:find("day", 1, true) then
         least = math.tointeger(math.floor(value))
     elseif type(value) == "string" and name:find("expir", 1, true) then
-        least = days_to(value)
+        least = parse_days_until(value)
     end
     return least
 end
 
-local function licence_lasts(days)
+local function make_licence_expiry_evaluator(days)
     return function(answer)
-        local left = days_left(answer, "", function(name) return not is_about_upgrades(name) end)
-        local upgrades = days_left(answer, "", is_about_upgrades)
+        local left = find_licence_days_left(answer, "", function(name) return not is_upgrade_protection_field(name) end)
+        local upgrades = find_licence_days_left(answer, "", is_upgrade_protection_field)
         if left then
             return left >= days, ("the licence ends in %d days"):format(left), left
         end
         return true, "the API reports no end of the licence"
-            .. (upgrades and ("; its upgrades end in %d days"):format(upgrades) or "")
+            .. (upgrades and ("; the licence's upgrade protection ends in %d days"):format(upgrades) or "")
     end
 end
 
--- Asks no more often than that, and says in between what was said last. As a probe with such an
--- `every` it would be unknown for hours.
-local function seldom(every, ask)
-    local said, at, whose
+-- Caches the result of `query` for `every` seconds. A probe with such a long interval would be unknown for hours.
+local function cache_result(every, query)
+    local cached, at, node_name
     return function(node)
-        if not said or whose ~= node.name or now() - at >= every then
-            said, at, whose = table.pack(ask(node)), now(), node.name
-            if said[1] == nil then
-                local unknown = said
-                said = nil
-                return table.unpack(unknown, 1, unknown.n)
-            end
+        if not cached or cached[1] == nil or node_name ~= node.name or now() - at >= every then
+            cached, at, node_name = table.pack(query(node)), now(), node.name
         end
-        return table.unpack(said, 1, said.n)
+        return table.unpack(cached, 1, cached.n)
     end
 end
 
--- An alert when it begins, and once a day while it lasts.
-local function alerting(what, ask)
+-- Wraps `query` so that it logs an alert when it begins to fail, and once a day while it fails.
+local function alert_on_failure(what, query)
     local alerted
     return function(node)
-        local so, detail, value = ask(node)
-        if so then
+        local passed, detail, value = query(node)
+        if passed then
             alerted = nil
-        elseif so == false and (not alerted or now() - alerted >= 86400) then
+        elseif passed == false and (not alerted or now() - alerted >= 86400) then
             alerted = now()
             log("alert", ("%s on %s: %s"):format(what, node.name, detail))
         end
-        return so, detail, value
+        return passed, detail, value
     end
 end
 
--- ---- As probes
+-- ---- The API probes
 
--- The names in "smtp, imap".
-local function names_in(text)
-    local names = {}
-    for name in tostring(text or ""):gmatch("[^,]+") do
-        names[#names + 1] = name:match("^%s*(.-)%s*$")
-    end
-    return names
-end
-
----@class SmarterMailApiSettings  as the shipped policies have them
----@field api_url? string
----@field api_user? string
----@field api_secret? string
----@field api_ca_file? string
----@field api_every number
----@field api_services? string  that must run, by the API's names: "smtp, imap"
----@field spool_growth number   messages
----@field spool_over number     seconds
----@field licence_days number
----@field licence_every number
-
--- nil where address, user or secret is missing.
-local function api_client_of(set)
-    local timeout = 5
-    if set.api_url and set.api_user and set.api_secret then
-        return api_client { url = set.api_url, user = set.api_user, secret = secret(set.api_secret),
-            ca_file = set.api_ca_file, timeout = timeout }, timeout
-    end
-end
-
---- Does the licence last for so many days, as the API says? nil if address, user or secret is
---- missing.
----@param set SmarterMailApiSettings
+--- Returns a function that checks through the API that the licence is valid for at least `days` more days.
+---@param set table  the result of smartermail.read_settings
 ---@param days number
----@return (fun(node: Node): boolean?, string)?
-function smartermail.licence_look(set, days)
-    local ask = api_client_of(set)
-    return ask and function(node)
-        return ask(node, "settings/sysadmin/license-notifications", "licence.valid", licence_lasts(days))
+---@return (fun(node: Node): boolean?, string)? check  nil if api_url, api_user or api_secret is not set
+function smartermail.make_licence_check(set, days)
+    local query = new_api_client(set)
+    return query and function(node)
+        return query(node, "settings/sysadmin/license-notifications", "licence.valid",
+            make_licence_expiry_evaluator(days))
     end
 end
 
---- Days from now to a date; an invalid date is an error in licence_until.
+--- Returns the days from now to a date. Raises an error about the setting licence_until if the date is invalid.
 ---@param date string  "2027-06-30"
 ---@return integer
 function smartermail.days_until(date)
-    return #date == 10 and days_to(date)
-        or error(("licence_until: there is no date %q; one is written like 2027-06-30"):format(date), 0)
+    return #date == 10 and parse_days_until(date)
+        or error(("licence_until: %q is not a valid date; write it like 2027-06-30"):format(date), 0)
 end
 
---- Probes of the API on the active node: `api`, its services run; `spool` does not grow; `licence` lasts.
---- The last two say so in the log too. Unknown if nobody answers: the ports say more than that.
---- None if address, user or secret is missing.
----@param set SmarterMailApiSettings
----@return table<string, Probe>
+--- Returns the API probes of the active node: `api` (SmarterMail's services run), `spool` (it does not grow) and
+--- `licence` (it does not end soon). The last two also log an alert. They are unknown if the API does not answer.
+---@param set table  the result of smartermail.read_settings
+---@return table<string, Probe> probes  empty if api_url, api_user or api_secret is not set
 function smartermail.api_probes(set)
-    local ask, timeout = api_client_of(set)
-    if not ask then
+    local query = new_api_client(set)
+    if not query then
         return {}
     end
-    local function asking(path, asks, read)
+    local function make_api_query(path, sim_query, read)
         return function(node)
-            return ask(node, "settings/sysadmin/" .. path, asks, read)
+            return query(node, "settings/sysadmin/" .. path, sim_query, read)
         end
     end
-    local function made(run)
-        return probe.custom { every = set.api_every, timeout = 2 * timeout + 1, fall = 2, rise = 1, on = "active",
+    local function make_api_probe(run)
+        return probe.custom { every = set.api_every, timeout = 2 * API_TIMEOUT + 1, fall = 2, rise = 1, on = "active",
             run = run }
     end
 
-    local probes = { api = made(asking("services", "api.running", services_run(names_in(set.api_services)))) }
+    local probes = { api = make_api_probe(make_api_query("services", "api.running",
+        make_services_running_evaluator(tables.split_at_commas(tostring(set.api_services or ""))))) }
     if set.spool_growth > 0 then
-        probes.spool = made(alerting("the spool grows",
-            asking("spool-message-counts", "spool.short", spool_grows(set.spool_growth, set.spool_over))))
+        probes.spool = make_api_probe(alert_on_failure("the spool grows",
+            make_api_query("spool-message-counts", "spool.short",
+                make_spool_growth_detector(set.spool_growth, set.spool_over))))
     end
     if set.licence_days > 0 then
-        probes.licence = made(alerting("the licence runs out", seldom(set.licence_every,
-            asking("license-notifications", "licence.valid", licence_lasts(set.licence_days)))))
+        probes.licence = make_api_probe(alert_on_failure("the licence runs out", cache_result(set.licence_every,
+            make_api_query("license-notifications", "licence.valid", make_licence_expiry_evaluator(set.licence_days)))))
     end
     return probes
 end

@@ -1,72 +1,66 @@
---- What "Configuring SmarterMail for Failover" wants, as checks; and what its page "Failover Servers"
---- shows, as columns of `baton cluster`.
+--- Preflight checks and `baton cluster` columns for SmarterMail. The checks follow SmarterTools' guide "Configuring
+--- SmarterMail for Failover", and the columns SmarterMail's page "Failover Servers".
 
-local bindings    = require "bindings"
-local cross_platform        = require "cross_platform"
-local nlb         = require "nlb"
-local path_scan   = require "path_scan"
-local limits      = require "limits"
-local remote      = require "remote"
-local resource    = require "resource"
-local smartermail = require "smartermail"
+local bindings          = require "bindings"
+local cross_platform    = require "cross_platform"
+local nlb               = require "nlb"
+local path_scan         = require "path_scan"
+local limits            = require "limits"
+local remote            = require "remote"
+local resource          = require "resource"
+local smartermail       = require "smartermail"
 local smartermail_files = require "smartermail_files"
-local windows     = require "windows"
+local windows           = require "windows"
 
 local smartermail_checks = {}
 
 ---@class SmarterMailChecks
----@field mail Resource         the service
----@field web? Resource         the application pool
+---@field mail Resource         the SmarterMail service
+---@field web? Resource         the IIS application pool
 ---@field cluster? Resource     Windows: the NLB node
----@field interface? string     Windows: of the cluster
----@field early? boolean        Linux: the service is started before the address is there
+---@field interface? string     Windows: the NLB cluster's interface
+---@field early? boolean        Linux: the service is started before the floating address is added
 ---@field address? Resource     Linux: the first floating address
----@field service_folder string on the servers
----@field failover_file? string on the servers, if it is not in its usual place
----@field old_paths string[]    prefixes that became the share
----@field local_paths? string[] prefixes that each server has on its own disk
----@field ports integer[]       that clients use, and that must be bound to the floating address
----@field apart? boolean        sessions on the servers can't reach the share: nothing is asked of it
+---@field service_folder string the folder of SmarterMail's system files on each server
+---@field failover_file? string the path of the failover settings on each server, if not the default
+---@field old_paths string[]    path prefixes that were replaced by the share
+---@field local_paths? string[] path prefixes that stay on each server's local disk
+---@field ports integer[]       the client ports, which must be bound to the floating address
+---@field apart? boolean  Baton's login sessions on the servers can't access the share, so the share checks are skipped
 ---@field licence_days number
----@field licence_until? string "2027-06-30", if no API says it
----@field api SmarterMailApiSettings|SmarterMailPorts
+---@field licence_until? string the licence's end, "2027-06-30", if the API is not configured
+---@field api table             the result of smartermail.read_settings
 
--- ---- Small things ------------------------------------------------------------------------------
+-- Several checks of a node need the same query, so its result is cached for this many seconds, and concurrent callers
+-- wait for the first. The time is short, so that the next preflight gets a fresh result.
+local CACHE_SECONDS = 10
 
--- The checks of one node ask for the same: what was found a moment ago is good, and who comes while it
--- is being asked waits for that. Not for so long that who asks once more gets the same again.
-local KEPT = 10
-
-local function once(ask)
-    local kept = {}
+local function cache_per_node(query)
+    local cache = {}
     return function(node)
-        local mine = kept[node.name]
-        while mine and mine.busy and now() - mine.at < 60 do
+        local entry = cache[node.name]
+        while entry and entry.busy and now() - entry.at < 60 do
             sleep(0.1)
-            mine = kept[node.name]
+            entry = cache[node.name]
         end
-        if not mine or mine.busy or now() - mine.at > KEPT then
-            mine = { busy = true, at = now() }
-            kept[node.name] = mine
-            mine.said = table.pack(ask(node))
-            mine.busy, mine.at = false, mine.said[1] ~= nil and now() or -KEPT
+        if not entry or entry.busy or now() - entry.at > CACHE_SECONDS then
+            entry = { busy = true, at = now() }
+            cache[node.name] = entry
+            entry.output = table.pack(query(node))
+            entry.busy, entry.at = false, entry.output[1] ~= nil and now() or -CACHE_SECONDS
         end
-        return table.unpack(mine.said, 1, mine.said.n)
+        return table.unpack(entry.output, 1, entry.output.n)
     end
 end
 
-local function floating_host()
-    return group.floating and group.floating:match "^[^/]*"
-end
-
-local function trimmed(text)
+local function trim(text)
     return (text:match "^%s*(.-)%s*$")
 end
 
--- A question whose answer of the node is in `ask`, and what to say where it can't be had.
-local function seen(ask, run)
+-- Returns a check function that passes the result of `query` to `run`. The check is unknown if the query fails.
+local function make_check_from_query(query, run)
     return function(node)
-        local found, why = ask(node)
+        local found, why = query(node)
         if found == nil then
             return nil, why
         end
@@ -76,7 +70,7 @@ end
 
 -- ---- failoverConfig.xml ------------------------------------------------------------------------
 
-local function check_json(node, found)
+local function check_json_failover_settings(node, found)
     if not found.lines then
         return true, "not checked: this version has JSON settings, whose failover format is not documented"
     end
@@ -85,42 +79,43 @@ local function check_json(node, found)
             :format(found.path, node.name)
 end
 
-local function failover(spec, add)
-    -- The text of the XML file, or a JsonFailover.
-    local text_of = once(function(node)
-        local found, why = smartermail_files.json_failover(node, spec)
+local function add_failover_checks(spec, add)
+    -- Returns a node's SmarterMail failover settings: the text of the XML file, or a JsonFailover.
+    local read_failover = cache_per_node(function(node)
+        local found, why = smartermail_files.read_json_failover(node, spec)
         if found == false then
-            return smartermail_files.failover_text(node, smartermail_files.xml_path(node, spec))
+            return smartermail_files.read_failover_file(node, smartermail_files.failover_xml_path(node, spec))
         end
         return found, why
     end)
 
-    add { name = "failover-config", title = "the failover settings have the share and the clients' address",
-        timeout = 60, run = seen(text_of, function(node, text)
+    add { name = "failover-config", title = "SmarterMail's failover settings name the share and the floating IP",
+        timeout = 60, run = make_check_from_query(read_failover, function(node, text)
             if type(text) == "table" then
-                return check_json(node, text)
+                return check_json_failover_settings(node, text)
             end
-            local path = smartermail_files.xml_path(node, spec)
-            local advice = ("baton init %s writes it; by hand: %s on %s"):format(group.name, path, node.name)
+            local path = smartermail_files.failover_xml_path(node, spec)
+            local advice = ("baton init %s writes this "
+                .. "file; or edit %s on %s by hand"):format(group.name, path, node.name)
             if text == "" then
-                return false, path .. " is not there", advice
+                return false, path .. " does not exist", advice
             end
-            local lines, why = smartermail_files.differences(node, text)
+            local lines, why = smartermail_files.diff_xml_settings(node, text)
             if not lines or #lines > 0 then
                 return false, lines and table.concat(lines, "; ") or why, advice
             end
-            return true, smartermail_files.shared_folder(node)
+            return true, smartermail_files.shared_service_path(node)
         end) }
 
-    if remote.among_peers() then
-        return -- no node can read another's file
+    if remote.is_peer_mode() then
+        return -- in peer mode a node can't read the file of another node
     end
     add { name = "failover-same", title = "failoverConfig.xml is the same on all servers", on = "group", timeout = 90,
         run = function()
             local first, others = group.nodes[1], {}
-            local wanted, why = text_of(first)
+            local wanted, why = read_failover(first)
             for i = 2, #group.nodes do
-                local text, failed = text_of(group.nodes[i])
+                local text, failed = read_failover(group.nodes[i])
                 if not wanted or not text then
                     return nil, wanted and failed or why
                 elseif type(text) == "table" and type(wanted) == "table" then
@@ -129,49 +124,48 @@ local function failover(spec, add)
                     others[#others + 1] = group.nodes[i].name
                 end
             end
-            return #others == 0, #others == 0 and "byte for byte"
+            return #others == 0, #others == 0 and "identical"
                 or ("not as on %s: %s"):format(first.name, table.concat(others, ", ")),
-                #others > 0 and ("copy %s from %s to %s"):format(smartermail_files.xml_path(first, spec),
+                #others > 0 and ("copy %s from %s to %s"):format(smartermail_files.failover_xml_path(first, spec),
                     first.name, table.concat(others, ", ")) or nil
         end }
 end
 
 -- ---- Paths -------------------------------------------------------------------------------------
 
-local SIZE_MAX = 4 << 20 -- a look through more would keep a server busy
+local SIZE_MAX = 4 << 20 -- bytes; scanning a larger file would keep a server busy
 
 local SUM = 'sha256sum -- "$1" && wc -c <"$1"'
 local WIN_SUM = script_file "smartermail_checks/sum.ps1"
 
--- Looked through once as long as it stays as it is.
-local function counter(rules)
+-- Returns a function that scans a file for paths. The result is cached until the file's hash changes.
+local function make_path_scanner(rules)
     local known = {}
     return function(node, path)
         local result = cross_platform.run(node, 60, SUM, WIN_SUM, path)
         local sum, size = result.out:match "^(%x+).-(%d+)%s*$"
         if not result.ok or not sum then
-            return nil, ("can't say: %s (%s)"):format(remote.complaint(result), path)
+            return nil, ("can't say: %s (%s)"):format(remote.format_error(result), path)
         elseif tonumber(size) > SIZE_MAX then
             return nil, ("%s has %d MiB, too large for this check"):format(path, tonumber(size) >> 20),
                 ("baton migrate %s --dry-run checks it"):format(group.name)
         end
-        local mine = known[path]
-        if not mine or mine.sum ~= sum then
-            local counts, why = path_scan.file(node, path, rules)
+        local entry = known[path]
+        if not entry or entry.sum ~= sum then
+            local counts, why = path_scan.scan_file(node, path, rules)
             if not counts then
                 return nil, why
             end
-            mine = { sum = sum, counts = counts }
-            known[path] = mine
+            entry = { sum = sum, counts = counts }
+            known[path] = entry
         end
-        return mine.counts
+        return entry.counts
     end
 end
 
--- What is found in the files of the shared Service folder: how many they are, which have old paths, and
--- which paths are on a server's own disk.
-local function look_through(node, folder, count)
-    local list, why = smartermail_files.with_paths(node, folder)
+-- Scans the files of the shared Service folder. Returns their number, those with old paths, and paths to local disks.
+local function scan_system_files(node, folder, count)
+    local list, why = smartermail_files.list_system_files(node, folder)
     if not list then
         return nil, why
     end
@@ -183,7 +177,7 @@ local function look_through(node, folder, count)
         elseif counts.old > 0 then
             found.old[#found.old + 1] = ("%s %d"):format(path:match "[^/\\]*$", counts.old)
         end
-        local own, unseen = smartermail_files.own_folders(node, counts.others, folder)
+        local own, unseen = smartermail_files.find_local_folders(node, counts.others, folder)
         if not own then
             return nil, unseen
         end
@@ -192,15 +186,15 @@ local function look_through(node, folder, count)
     return found
 end
 
-local function judged(found, spec)
+local function evaluate_path_scan(found, spec)
     local wrong, to_do = {}, {}
     if #found.old > 0 then
         wrong[1] = "old paths: " .. table.concat(found.old, ", ")
-        to_do[1] = ("baton migrate %s rewrites the old ones"):format(group.name)
+        to_do[1] = ("baton migrate %s rewrites the old paths"):format(group.name)
     end
     if #found.own > 0 then
-        wrong[#wrong + 1] = "on a server's own disk: " .. table.concat(found.own, ", ")
-        to_do[#to_do + 1] = smartermail_files.own_disk_advice(found.own, group.share)
+        wrong[#wrong + 1] = "paths on a local disk, not on the share: " .. table.concat(found.own, ", ")
+        to_do[#to_do + 1] = smartermail_files.format_local_path_advice(found.own, group.share)
     end
     if #wrong > 0 then
         return false, table.concat(wrong, "; "), table.concat(to_do, "; ")
@@ -208,14 +202,14 @@ local function judged(found, spec)
     return true, ("%d files, no path to %s"):format(found.files, table.concat(spec.old_paths, ", "))
 end
 
-local function paths(spec, add)
-    local count = counter(smartermail_files.rules(spec))
+local function add_paths_on_share_check(spec, add)
+    local count = make_path_scanner(smartermail_files.make_path_rules(spec))
     add { name = "paths", title = "the paths of domains and settings are on the share", on = "group", timeout = 300,
         run = function()
-            -- The share is the same from each server: any that can be asked.
+            -- All servers see the same share, so its files are scanned on the first server that answers.
             local found, why, advice
             for _, node in ipairs(group.nodes) do
-                found, why, advice = look_through(node, smartermail_files.shared_folder(node), count)
+                found, why, advice = scan_system_files(node, smartermail_files.shared_service_path(node), count)
                 if found then
                     break
                 end
@@ -224,16 +218,14 @@ local function paths(spec, add)
                 return nil, why, advice
             elseif found.files == 0 then
                 return false, "there are no system files in the share's Service folder",
-                    ("baton init %s, or baton migrate %s, brings them there"):format(group.name, group.name)
+                    ("baton init %s, or baton migrate %s, copies them there"):format(group.name, group.name)
             end
-            return judged(found, spec)
+            return evaluate_path_scan(found, spec)
         end }
 end
 
--- ---- Ports -------------------------------------------------------------------------------------
-
-local function ports(spec, add)
-    local address = bindings.addresses()
+local function add_port_binding_check(spec, add)
+    local address = bindings.format_floating_ips()
     if not address or #spec.ports == 0 then
         return
     end
@@ -241,14 +233,14 @@ local function ports(spec, add)
         .. "any other address"):format(address)
     add { name = "ports", title = "the ports are bound to the clients' address, and to no other",
         run = function(node)
-            local bound, why = bindings.ports(node, spec.ports, smartermail.tls_ports(spec.api))
-            local runs, said = resource.runs(spec.mail, node)
+            local bound, why = bindings.find_misbound_ports(node, spec.ports, smartermail.tls_ports(spec.api))
+            local runs, output = resource.is_running(spec.mail, node)
             if not bound or runs == nil then
-                return nil, why or said
+                return nil, why or output
             elseif #bound.wrong > 0 then
                 return false, "bound to another address: " .. table.concat(bound.wrong, ", "), advice
             elseif not runs then
-                return true, "it is stopped here, and nothing listens"
+                return true, "the service is stopped on this server, and nothing listens"
             elseif bound.missing then
                 return false, bound.missing, advice
             end
@@ -256,25 +248,24 @@ local function ports(spec, add)
         end }
 end
 
--- ---- Licence -----------------------------------------------------------------------------------
-
-local function licence(spec, add)
-    local ask = smartermail.licence_look(spec.api, spec.licence_days)
+local function add_licence_check(spec, add)
+    local query = smartermail.make_licence_check(spec.api, spec.licence_days)
     local days = math.max(spec.licence_days, 1)
     if spec.licence_until then
-        smartermail.days_until(spec.licence_until) -- what is no date is refused now
+        smartermail.days_until(spec.licence_until) -- raises the error for an invalid date while the policy is loaded
     end
-    add { name = "licence", title = "the licence lasts", on = "group",
-        advice = "renew it, and activate it on the standby and then on the primary: Settings, Activation, Licensing",
+    add { name = "licence", title = "the licence does not end soon", on = "group",
+        advice = "renew the licence, and activate it on the standby and then on the primary: Settings, Activation, "
+            .. "Licensing",
         run = function()
-            if ask then
-                local lasts, detail = ask(group.active_node or group.nodes[1])
+            if query then
+                local lasts, detail = query(group.active_node or group.nodes[1])
                 return lasts, detail
             elseif spec.licence_until then
                 local left = smartermail.days_until(spec.licence_until)
                 return left >= days, ("until %s, %d days"):format(spec.licence_until, left)
             end
-            return nil, "its end date is unknown",
+            return nil, "the licence's end date is unknown",
                 'use the API: <set name="api_url" …>, api_user and api_secret; or set the end date: '
                 .. '<set name="licence_until" value="2027-06-30"/>'
         end }
@@ -282,34 +273,34 @@ end
 
 -- ---- Windows -----------------------------------------------------------------------------------
 
--- What a cmdlet says nothing about is not known, and not wrong.
-local function unsaid(what)
-    return nil, "can't say: the host has no " .. what
+-- Returns the check result "unknown" for a property that a PowerShell cmdlet did not report.
+local function unknown_for_missing_property(what)
+    return nil, "can't say: Windows reports no " .. what
 end
 
-local function is_multicast(mode)
+local function is_nlb_mode_multicast(mode)
     return mode:lower() == "multicast" or mode:lower() == "igmpmulticast"
 end
 
-local function rules_are_single(facts)
+local function check_nlb_single_host_mode(facts)
     local wrong = {}
     for _, rule in ipairs(facts.rule) do
         local mode = (rule[2] or ""):lower()
         if mode == "" then
-            return unsaid("FilteringMode of the port rule " .. rule[1])
+            return unknown_for_missing_property("FilteringMode of the port rule " .. rule[1])
         elseif mode == "multiple" then
             wrong[#wrong + 1] = ("%s: %s"):format(rule[1], rule[2])
         end
     end
     if #facts.rule == 0 then
-        return false, "there is none"
+        return false, "the NLB cluster has no port rule"
     elseif #wrong > 0 then
         return false, table.concat(wrong, ", ")
     end
-    return true, ("%d of them"):format(#facts.rule)
+    return true, ("%d port rules"):format(#facts.rule)
 end
 
-local function client_ports(spec)
+local function list_client_ports(spec)
     local list = smartermail.tls_ports(spec.api)
     table.move(spec.ports, 1, #spec.ports, #list + 1, list)
     list[#list + 1] = spec.api.web_port > 0 and spec.api.web_port or nil
@@ -317,8 +308,8 @@ local function client_ports(spec)
     return list
 end
 
--- A rule may also block its ports, or be for UDP only.
-local function rules_cover(facts, wanted)
+-- Checks that the NLB port rules pass each wanted TCP port. A rule that is disabled or for UDP only does not count.
+local function check_nlb_rules_cover_ports(facts, wanted)
     local missing = {}
     for _, port in ipairs(wanted) do
         local is_covered = false
@@ -333,7 +324,7 @@ local function rules_cover(facts, wanted)
         or table.concat(wanted, ", ")
 end
 
-local function has_addresses(facts)
+local function check_cluster_addresses(facts)
     local has, missing = {}, {}
     for i, vip in ipairs(facts.vip) do
         has[i], has[vip[1]:lower()] = vip[1], true
@@ -351,7 +342,7 @@ local function format_mask(prefix_length)
 end
 
 -- Each IPv4 address of the cluster must have the mask of one of the server's own addresses on that interface.
-local function masks_agree(facts)
+local function check_subnet_masks(facts)
     local is_vip, own = {}, {}
     for _, vip in ipairs(facts.vip) do
         is_vip[vip[1]] = true
@@ -364,85 +355,91 @@ local function masks_agree(facts)
     end
     for _, vip in ipairs(own[1] and facts.vip or {}) do
         if vip[1]:find "^[%d.]+$" and not vip[2] then
-            return unsaid("SubnetMask of an address of the cluster")
+            return unknown_for_missing_property("SubnetMask of an address of the cluster")
         elseif vip[1]:find "^[%d.]+$" and not own[vip[2]] then
-            return false, ("%s has the mask %s, and the server %s"):format(vip[1], vip[2], own[1])
+            return false, ("%s has the subnet mask %s, but the server has %s"):format(vip[1], vip[2], own[1])
         end
     end
     return true, own[1] or "the interface has no IPv4 address of its own"
 end
 
-local function cluster(spec, add)
-    local facts_of = once(function(node) return nlb.facts(node, spec.interface) end)
-    local function manager(node, what)
+local function add_nlb_checks(spec, add)
+    local read_facts = cache_per_node(function(node) return nlb.read_settings(node, spec.interface) end)
+    local function format_advice(node, what)
         return ("in Network Load Balancing Manager, on %s: %s"):format(node.name, what)
     end
-    -- One fact, and what to type about it. Without a name Set-NlbClusterNode would get all nodes of the cluster.
-    local function fact(name, title, what, run)
-        add { name = "nlb-" .. name, title = title, timeout = 60, run = seen(facts_of, function(node, facts)
+    -- Adds a check of one NLB setting. The advice names the node, or Set-NlbClusterNode would change all nodes.
+    local function add_nlb_node_check(name, title, what, run)
+        add { name = "nlb-" .. name, title = title, timeout = 60,
+              run = make_check_from_query(read_facts, function(node, facts)
             if not facts[name] then
-                return unsaid(what)
+                return unknown_for_missing_property(what)
             end
             return run(node, facts[name], ("on %s: Get-NlbClusterNode -NodeName %s | Set-NlbClusterNode "):format(
                 node.name, facts.computer or node.name))
         end) }
     end
 
-    fact("mode", "the cluster's operation mode is Multicast", "OperationMode of the cluster", function(node, mode)
-        return is_multicast(mode), mode, manager(node, "Cluster Properties, Cluster Parameters; or: "
-            .. "Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
-    end)
-    local function rule(name, title, judge, advice)
-        add { name = "nlb-" .. name, title = title, timeout = 60, run = seen(facts_of, function(node, facts)
-            local so, detail = judge(facts)
-            return so, detail, manager(node, advice)
+    add_nlb_node_check("mode", "the cluster's operation mode is Multicast", "OperationMode of the cluster",
+        function(node, mode)
+            return is_nlb_mode_multicast(mode), mode, format_advice(node, "Cluster Properties, Cluster Parameters; or: "
+                .. "Get-NlbCluster | Set-NlbCluster -OperationMode Multicast")
+        end)
+    local function add_nlb_cluster_check(name, title, evaluate, advice)
+        add { name = "nlb-" .. name, title = title, timeout = 60,
+              run = make_check_from_query(read_facts, function(node, facts)
+            local passed, detail = evaluate(facts)
+            return passed, detail, format_advice(node, advice)
         end) }
     end
-    local wanted = client_ports(spec)
-    rule("address", "the cluster has the clients' address", has_addresses,
+    local wanted = list_client_ports(spec)
+    add_nlb_cluster_check("address", "the NLB cluster has the clients' address", check_cluster_addresses,
         "Cluster IP Addresses; or correct ip= of <address> in the configuration")
-    rule("mask", "the cluster's subnet mask is that of the server", masks_agree, "Cluster IP Addresses, Edit")
-    rule("rules", "the port rules are Single Host", rules_are_single,
+    add_nlb_cluster_check("mask", "the cluster's subnet mask is that of the server", check_subnet_masks,
+        "Cluster IP Addresses, Edit")
+    add_nlb_cluster_check("rules", "the port rules are Single Host", check_nlb_single_host_mode,
         "Port Rules, Edit, Filtering Mode: Single Host; or: Get-NlbClusterPortRule | Set-NlbClusterPortRule "
         .. "-NewMode Single")
-    rule("ports", "the port rules cover the clients' ports", function(facts) return rules_cover(facts, wanted) end,
+    add_nlb_cluster_check("ports", "the port rules cover the clients' ports",
+        function(facts) return check_nlb_rules_cover_ports(facts, wanted) end,
         'Port Rules, Edit, Port range. If clients do not use a port: <set name="tls_ports" value="…"/>, or 0 for '
         .. "smtp_port and the like")
-    fact("initial", "the initial host state is Stopped", "InitialHostState of an NLB node",
+    add_nlb_node_check("initial", "the initial host state is Stopped", "InitialHostState of an NLB node",
         function(_, initial, set)
             return initial:lower() == "stopped", initial, set .. "-InitialHostState Stopped"
         end)
-    fact("priority", "its priority in the cluster is that of its place in the group",
+    add_nlb_node_check("priority", "the NLB host priority matches the server's position in the group",
         "HostPriority of an NLB node", function(node, priority, set)
-            local so = tonumber(priority) == node.index
-            return so, so and priority or ("%s, not %d"):format(priority, node.index),
+            local passed = tonumber(priority) == node.index
+            return passed, passed and priority or ("%s, not %d"):format(priority, node.index),
                 set .. "-HostPriority " .. node.index
         end)
 end
 
--- By their SIDs, because Windows translates their names. LocalService may not leave its machine; SYSTEM, which
--- services call LocalSystem, and NetworkService do so as the machine.
+-- Accounts are identified by SID, because Windows translates their names. LocalService has no network identity; SYSTEM
+-- (LocalSystem) and NetworkService use the machine's account on the network.
 local LOCAL_SERVICE, MACHINE = "S-1-5-19", { ["S-1-5-18"] = true, ["S-1-5-20"] = true }
 local EVERYONE, AUTHENTICATED_USERS = "S-1-1-0", "S-1-5-11"
-local DOMAIN_COMPUTERS = "^S%-1%-5%-21%-.*%-515$" -- of any domain
+local DOMAIN_COMPUTERS = "^S%-1%-5%-21%-.*%-515$" -- matches in any domain
 
-local function is_machine(one, computer)
+local function is_machine_account(one, computer)
     return one.who:lower():match "\\(.*)%$$" == computer or one.sid:find(DOMAIN_COMPUTERS) ~= nil
 end
 
--- By whose right the account may write: its own, as `is_its` says, or that of all.
-local function may_write(access, is_its)
+-- Returns the trustee of an access rule that lets the account write: Everyone, Authenticated Users, or one for which
+-- `is_account` returns true.
+local function find_acl_write_rule(access, is_account)
     for _, one in ipairs(access) do
-        local counts = one.sid == EVERYONE or one.sid == AUTHENTICATED_USERS or is_its(one)
+        local counts = one.sid == EVERYONE or one.sid == AUTHENTICATED_USERS or is_account(one)
         if one.allows and one.writes and counts then
             return one.who
         end
     end
 end
 
-local function account(node, facts)
+local function check_service_account(node, facts)
     if not facts.account then
-        return unsaid("StartName of a service")
+        return unknown_for_missing_property("StartName of a service")
     end
     local who, computer = facts.account:lower(), (facts.computer or node.name):lower()
     local advice = ("Services, SmarterMail, Log On: an account that may write %s; give it Modify on share and "
@@ -450,13 +447,13 @@ local function account(node, facts)
     if facts.sid == LOCAL_SERVICE then
         return false, facts.account .. " can't access a network share", advice
     end
-    local access, why = windows.access(node, group.share)
+    local access, why = windows.read_acl(node, group.share)
     if not access then
         return nil, why
     end
-    local by = may_write(access, function(one)
+    local by = find_acl_write_rule(access, function(one)
         if who == "localsystem" or MACHINE[facts.sid] then
-            return is_machine(one, computer)
+            return is_machine_account(one, computer)
         end
         local name = one.who:lower()
         return one.sid == facts.sid or name == who:gsub("^%.\\", computer .. "\\")
@@ -464,37 +461,38 @@ local function account(node, facts)
     if by then
         return true, ("%s, by %s"):format(facts.account, by)
     end
-    return nil, ("%s: no right of its own on %s is seen; a group may give it one"):format(facts.account, group.share),
+    return nil, ("%s is not listed with write access to %s; it may "
+        .. "have that through a group"):format(facts.account, group.share),
         advice
 end
 
--- A newer version may convert the files on the share, which an older one then can't read.
-local function versions_agree(facts_of)
+-- Checks that all servers have the same version: a newer one may convert the shared files, which an older can't read.
+local function check_same_version_on_all_nodes(read_facts)
     local words, versions = {}, {}
     for i, node in ipairs(group.nodes) do
-        local facts, why = facts_of(node)
+        local facts, why = read_facts(node)
         if not facts then
             return nil, ("%s: %s"):format(node.name, why)
         elseif not facts.version then
-            return unsaid("FileVersion of the service's program")
+            return unknown_for_missing_property("FileVersion of the service's program")
         end
         words[i], versions[i] = ("%s has %s"):format(node.name, facts.version), facts.version
     end
     for _, version in ipairs(versions) do
         if version ~= versions[1] then
-            return false, table.concat(words, ", "), "update the older one: see UPDATING SMARTERMAIL in "
+            return false, table.concat(words, ", "), "update the older server: see UPDATING SMARTERMAIL in "
                 .. "baton-smartermail(7)"
         end
     end
     return true, versions[1]
 end
 
--- IIS answers only for the ports and host names of the site's bindings, so the web probe must ask for one of them.
-local function site_is_bound(node, set)
-    local so, detail, list = bindings.sites_are_bound(node)
-    if not so then
-        return so, detail, ("on %s, in IIS Manager: Sites, SmarterMail, Bindings: %s"):format(node.name,
-            bindings.addresses())
+-- Checks the IIS site's bindings. IIS answers only for their ports and host names, so the web probe must match one.
+local function check_iis_site_bindings(node, set)
+    local passed, detail, list = bindings.sites_use_only_floating_ip(node)
+    if not passed then
+        return passed, detail, ("on %s, in IIS Manager: Sites, SmarterMail, Bindings: %s"):format(node.name,
+            bindings.format_floating_ips())
     end
     local best_port, best_host
     for _, binding in ipairs(list) do
@@ -507,48 +505,48 @@ local function site_is_bound(node, set)
         end
     end
     local setting = '<set name="%s" value="%s"/>'
-    return false, "the web probe asks for none of its bindings: " .. detail, "add to the group's <policy>: "
+    return false, "the web probe matches none of the site's bindings: " .. detail, "add to the group's <policy>: "
         .. (best_host ~= "" and setting:format("web_host", best_host) or "")
         .. (best_port ~= set.web_port and setting:format("web_port", best_port) or "")
 end
 
-local function on_windows(spec, add)
-    local facts_of = once(function(node) return windows.service_facts(node, spec.mail.name) end)
+local function add_windows_checks(spec, add)
+    local read_facts = cache_per_node(function(node) return windows.read_service(node, spec.mail.name) end)
 
-    cluster(spec, add)
+    add_nlb_checks(spec, add)
     if group.share and not spec.apart then
         add { name = "account", title = "the service's account may write the share", timeout = 90,
-            run = seen(facts_of, account) }
+            run = make_check_from_query(read_facts, check_service_account) }
     end
-    add { name = "remoting", title = "PowerShell has what the policy needs", timeout = 60,
+    add { name = "remoting", title = "PowerShell has the modules that the policy needs", timeout = 60,
         run = function(node)
-            local result = windows.remoting(node, spec.web ~= nil)
-            local said = trimmed(result.out)
-            if result.ok and said == "" then
-                return unsaid("execution policy")
+            local result = windows.check_modules(node, spec.web ~= nil)
+            local output = trim(result.out)
+            if result.ok and output == "" then
+                return unknown_for_missing_property("execution policy")
             elseif result.ok then
-                return said ~= "Restricted", "modules loaded, execution policy " .. said,
+                return output ~= "Restricted", "modules loaded, execution policy " .. output,
                     ("on %s, in an elevated PowerShell: Set-ExecutionPolicy RemoteSigned"):format(node.name)
             elseif result.failed then
-                return false, remote.complaint(result), ("on %s: Install-WindowsFeature NLB, RSAT-NLB, "
+                return false, remote.format_error(result), ("on %s: Install-WindowsFeature NLB, RSAT-NLB, "
                     .. "Web-Scripting-Tools; Set-ExecutionPolicy RemoteSigned"):format(node.name)
             end
-            return nil, remote.complaint(result)
+            return nil, remote.format_error(result)
         end }
     add { name = "edition", title = "Windows is not Server Core",
         advice = "SmarterTools does not support Server Core: install Windows Server with the Desktop Experience",
         run = function(node)
-            local result = windows.installation_type(node)
+            local result = windows.read_installation_type(node)
             if not result.ok then
-                return remote.unanswered(result)
+                return remote.to_unknown(result)
             end
-            return not result.out:find "Core", trimmed(result.out)
+            return not result.out:find "Core", trim(result.out)
         end }
     add { name = "version", title = "all servers have the same version of SmarterMail", on = "group", timeout = 90,
-        run = function() return versions_agree(facts_of) end }
-    if spec.web and floating_host() then
+        run = function() return check_same_version_on_all_nodes(read_facts) end }
+    if spec.web and group.floating then
         add { name = "iis", title = "the web site is bound to the clients' address", timeout = 60,
-            run = function(node) return site_is_bound(node, spec.api) end }
+            run = function(node) return check_iis_site_bindings(node, spec.api) end }
     end
 end
 
@@ -557,44 +555,46 @@ end
 local NONLOCAL = '[ "$(cat /proc/sys/net/$1/ip_nonlocal_bind)" = 1 ] || exit 3'
 local LINK = '[ -e "/sys/class/net/$1" ] || exit 3'
 
-local function question(node, script, yes, no, value)
+local function run_yes_no_script(node, script, yes, no, value)
     local result = node:exec { command = remote.shell(script, value), timeout = 25 }
-    return remote.answer(result, { [3] = true }, { yes = yes, no = no })
+    return remote.to_yes_no(result, { [3] = true }, { yes = yes, no = no })
 end
 
-local function on_linux(spec, add)
+local function add_linux_checks(spec, add)
     if group.floating and spec.early then
         add { name = "nonlocal-bind", title = "the service can bind to the clients' address before it is added",
             run = function(node)
-                local so, detail
+                local passed, detail
                 for _, one in ipairs(group.addresses) do
                     local family = one.ip:find(":", 1, true) and "ipv6" or "ipv4"
-                    so, detail = question(node, NONLOCAL, "ip_nonlocal_bind = 1", "ip_nonlocal_bind = 0", family)
-                    if not so then
-                        return so, detail, so == false and ("on %s: echo net.%s.ip_nonlocal_bind=1 "
+                    passed, detail = run_yes_no_script(node, NONLOCAL, "ip_nonlocal_bind = 1", "ip_nonlocal_bind = 0",
+                        family)
+                    if not passed then
+                        return passed, detail, passed == false and ("on %s: echo net.%s.ip_nonlocal_bind=1 "
                             .. ">>/etc/sysctl.d/60-baton.conf; sysctl --system"):format(node.name, family) or nil
                     end
                 end
-                return so, detail
+                return passed, detail
             end }
     end
     if group.interface then
-        add { name = "interface", title = "the interface for the clients' address is there",
+        add { name = "interface", title = "the interface for the clients' address exists",
             run = function(node)
-                local so, detail = question(node, LINK, group.interface, group.interface .. " is not there",
+                local passed, detail =
+                    run_yes_no_script(node, LINK, group.interface, group.interface .. " does not exist",
                     group.interface)
-                return so, detail, so == false and ("on %s: ip link; correct interface= of <address>")
+                return passed, detail, passed == false and ("on %s: ip link; correct interface= of <address>")
                     :format(node.name) or nil
             end }
     end
 end
 
--- SmarterMail's IDS rules never block these networks. Its whitelist can't be read from here.
+-- SmarterMail's IDS rules never block these networks. Baton can't read SmarterMail's whitelist.
 local PRIVATE = "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 127.0.0.0/8"
 
-local function ids(add)
+local function add_ids_whitelist_reminder(add)
     local ip = group.addresses[1] and group.addresses[1].ip
-    if ip and not group.peers and not limits.is_listed(ip, PRIVATE) then
+    if ip and not group.peers and not limits.is_ip_in_network_list(ip, PRIVATE) then
         add { name = "ids", title = "a reminder about SmarterMail's IDS rules", on = "group",
             run = function()
                 return true, "not checked: unless the controller has a private IPv4 address, add it to "
@@ -603,9 +603,9 @@ local function ids(add)
     end
 end
 
--- ---- All ---------------------------------------------------------------------------------------
+-- ---- Exported functions ------------------------------------------------------------------------
 
---- The checks of a SmarterMail policy.
+--- Returns the preflight checks of a SmarterMail policy.
 ---@param spec SmarterMailChecks
 ---@return Check[]
 function smartermail_checks.checks(spec)
@@ -614,42 +614,42 @@ function smartermail_checks.checks(spec)
         list[#list + 1] = check(fields)
     end
     if spec.cluster then
-        on_windows(spec, add)
+        add_windows_checks(spec, add)
     else
-        on_linux(spec, add)
+        add_linux_checks(spec, add)
     end
     if group.share then
-        failover(spec, add)
+        add_failover_checks(spec, add)
     end
     if group.share and not spec.apart then
-        paths(spec, add)
+        add_paths_on_share_check(spec, add)
     end
-    ports(spec, add)
-    licence(spec, add)
-    ids(add)
+    add_port_binding_check(spec, add)
+    add_licence_check(spec, add)
+    add_ids_whitelist_reminder(add)
     return list
 end
 
---- The columns of `baton cluster`.
+--- Returns the columns that a SmarterMail policy adds to `baton cluster`.
 ---@param spec SmarterMailChecks
 ---@return Check[]
 function smartermail_checks.columns(spec)
     local list = {}
-    local function column(name, title, r, yes, no)
+    local function add_column(name, title, r, yes, no)
         list[#list + 1] = check { name = name, title = title, run = function(node)
-            local so, detail = resource.runs(r, node)
-            return so, so == nil and detail or so and yes or no
+            local passed, detail = resource.is_running(r, node)
+            return passed, passed == nil and detail or passed and yes or no
         end }
     end
     if spec.cluster then
-        column("host-state", "HOST STATE", spec.cluster, "started", "stopped")
+        add_column("host-state", "HOST STATE", spec.cluster, "started", "stopped")
     end
     if spec.address and group.floating then
-        column("floating", "ADDRESS HERE", spec.address, "yes", "no")
+        add_column("floating", "ADDRESS HERE", spec.address, "yes", "no")
     end
-    column("service", "SERVICE", spec.mail, "runs", "stopped")
+    add_column("service", "SERVICE", spec.mail, "runs", "stopped")
     if spec.web then
-        column("pool", "POOL", spec.web, "started", "stopped")
+        add_column("pool", "POOL", spec.web, "started", "stopped")
     end
     return list
 end

@@ -1,175 +1,167 @@
 ---@meta
--- Everything that a policy sees, for the LuaLS language server and for people. Nothing here
--- runs. All times are seconds (numbers, fractions allowed) unless a name says otherwise.
---
--- Besides these a policy has a closed part of Lua's own library: assert error getmetatable
--- ipairs next pairs (sorted) pcall xpcall rawequal rawlen require select setmetatable (no
--- __gc, no __mode) tonumber tostring type, math (without randomseed), string (without dump),
--- table, utf8. There is no io, os, debug, load, coroutine, collectgarbage, print.
---
--- Calls marked "waits" give way to everything else while they wait. They may be made in
--- commands of resources, actions and scripted probes; in health, guards and when they are an
--- error, because a verdict must be there at once.
+--- The globals of a policy, for the LuaLS language server and the manual. This file is never executed. Times are in
+--- seconds, and may have fractions, unless a name gives another unit.
+---
+--- A policy can also use this subset of Lua's standard library: assert error getmetatable ipairs next pairs (sorted)
+--- pcall xpcall rawequal rawlen require select setmetatable (no __gc, no __mode) tonumber tostring type, math (without
+--- randomseed), string (without dump), table, utf8. There is no io, os, debug, load, coroutine, collectgarbage, print.
+---
+--- A function marked "Waits" suspends the calling task while other tasks run. Such functions are allowed in resource
+--- commands, actions and custom probes. In `health`, guards and `when` they raise an error.
 
--- ---- What is observed ------------------------------------------------------------------
+-- ---- Nodes and the group ---------------------------------------------------------------
 
---- One probe on one node, as the group sees it after `rise` and `fall`. Another peer reports only
---- changes: its `run`, `latency`, `value`, `detail` and `seen_for` are those of its last report.
+--- The status of one probe on one node, such as `node.smtp`. In peer mode, other nodes report only changes of `status`.
 ---@class Observed
----@field ok boolean       also true while the probe is resting
+---@field ok boolean       the probe passes, or is inactive on this node ("resting")
 ---@field failed boolean   the probe ran and failed
----@field unknown boolean  the probe could not run, or not often enough yet. Unknown is not failed:
----   a false `health` that depends on unknown probes only is taken as "can't say". Reading this
----   field does not count as such a dependency.
----@field resting boolean  not run on this node now (see `on`); does not count against the node
+---@field unknown boolean  the probe could not run, or has too few results yet. If `health` returns false only because
+---   of unknown probes, the result counts as nil, unless `health` reads this field
+---@field resting boolean  the probe is inactive on this node (see `on`), and does not count against the node
 ---@field status "ok"|"failed"|"unknown"|"resting"
----@field last "ok"|"failed"|"unknown"  the last observation, before rise and fall
----@field run integer      how many observations in a row ended like the last one
----@field latency number   seconds, of the last observation
----@field value number     what it measured, if it measures (clock: the offset in seconds; smtp and http:
----   the code with which the server refused, else 0; imap and pop3: 421 if it greets with a refusal;
----   exec and share: an exit code above 1)
----@field detail string    the last observation in words
+---@field last "ok"|"failed"|"unknown"  the latest result, before `rise` and `fall` are applied
+---@field run integer      the number of consecutive results equal to `last`
+---@field latency number   the duration of the latest run, in seconds
+---@field value number     the measured value. clock: the offset in seconds; smtp and http: the code of a refusal,
+---   otherwise 0; imap and pop3: 421 if the greeting is a refusal; exec and share: an exit code above 1
+---@field detail string    a description of the latest result
 ---@field since_for number seconds since `status` last changed
----@field seen_for number  seconds since the last observation
+---@field seen_for number  seconds since the latest result
 
---- A node of the group. Read-only. Two views of one node are equal; tostring gives the name.
---- Each probe of the policy is a field of its own: node.smtp.failed.
+--- A node of the group; read-only, and comparable with `==`. Each probe is also a field: `node.smtp.failed`.
 ---@class Node
 ---@field name string
 ---@field address string
----@field priority integer   1 is the preferred primary
----@field transport "local"|"peer"|"ssh"|"winrm"|"ssh-powershell"  the last two: a Windows server
----@field is_controller boolean  the only controller runs on this node
----@field login_port? integer  of ssh or WinRM, if the configuration says which
----@field identity? string   the key file that <ssh> names
----@field index integer      in the group's order of preference, from 1
+---@field priority integer   1 is the preferred node
+---@field transport "local"|"peer"|"ssh"|"winrm"|"ssh-powershell"  the last two imply Windows
+---@field is_controller boolean  the group's only controller runs on this node
+---@field login_port? integer  the ssh or WinRM port, if configured
+---@field identity? string   the key file of <ssh>
+---@field index integer      the position in the group's order of preference, from 1
 ---@field state "unknown"|"Standby"|"Active"|"Degraded"|"FailingOver"|"FailingBack"
----@field state_why string
----@field state_for number   seconds in this state
----@field healthy boolean?       the policy's verdict; nil: can't say
----@field health_why string
----@field health_for number     seconds since the verdict last changed
----@field owns_group boolean      it owns the group
----@field running boolean?   result of the last status check; nil: can't say
----@field status_why string
----@field clear boolean        confirmed stopped: it does not serve, and nobody started anything there
----@field wanted "failover"|"failback"|nil  an alarm from outside, or its all-clear, wants this node to
----   take over; see `alerts` of the policy
----@field wanted_why string  the source and text of that alarm
+---@field state_why string   the reason for `state`
+---@field state_for number   seconds since `state` last changed
+---@field healthy boolean?   the result of the policy's `health`; nil: unknown
+---@field health_why string  the reason for `healthy`
+---@field health_for number  seconds since `healthy` last changed
+---@field owns_group boolean this is the active node
+---@field running boolean?   the last status check found a resource running; nil: unknown
+---@field status_why string  the detail of the last status check
+---@field clear boolean      the node is confirmed stopped or fenced, and nothing was started on it since
+---@field requested_move "failover"|"failback"|nil  an external alarm, or its all-clear, requests a move to this node;
+---   see Alerts
+---@field request_reason string  the source and text of the alarm in `requested_move`
 ---@field probes string[]    names of the policy's probes
----@field failed_probes string[]  names of those that have failed on this node; read-only
+---@field failed_probes string[]  names of the probes that have failed on this node; read-only
 ---@field [string] Observed
 local Node = {}
 
---- Run a command on this node, through its transport. Waits. If the transport is "peer", the
---- node has its own Baton: nothing is run, and the result is unknown.
+--- Runs a command on this node through its transport. Waits. If the transport is "peer", nothing is run, and the result
+--- is unknown.
 ---@param request ExecRequest
 ---@return Result
 function Node:exec(request) end
 
 --- A floating address.
 ---@class Address
----@field cidr string        "10.9.0.100/24"
----@field ip string          "10.9.0.100"
----@field interface string?  on the nodes
+---@field cidr string        such as "10.9.0.100/24"
+---@field ip string          such as "10.9.0.100"
+---@field interface string?  the network interface on the nodes
 
---- A child of <resources>, or a <require>. An <address> with several ips is one element for each.
+--- A child of <resources>, or a <require>. An <address> with several IP addresses yields one Element for each.
 ---@class Element
----@field tag string                        "unit"
+---@field tag string                        such as "unit"
 ---@field attributes table<string, string>
----@field settings table<string, string>    its <set> children
----@field hosts table<string, string>       the address of each <host> of a <fence>, by its name
+---@field settings table<string, string>    the values of the <set> children, by name
+---@field hosts table<string, string>       the address of each <host> of a <fence>, by name
 ---@field where string                      "FILE:LINE", for error messages
 
---- The group. Name, floating … ping hosts are known while the policy is loaded; the rest only
---- in verdicts, probes and actions.
+--- The global `group`. While a policy is being loaded, only the fields from the configuration are available.
 ---@class Group
 ---@field name string
 ---@field nodes Node[]        in order of preference
----@field active_node Node?        nil: nobody owns the group
----@field epoch integer       of the last grant
+---@field active_node Node?  the owner of the group, or nil
+---@field epoch integer      the epoch of the last grant of ownership
 ---@field paused boolean
 ---@field moves number[]      age in seconds of each recent unplanned move
----@field floating string?    the first floating address: "10.9.0.100/24"
----@field interface string?   for the first floating address, on the nodes
+---@field floating string?    the first floating address, such as "10.9.0.100/24"
+---@field interface string?   the network interface for the first floating address
 ---@field addresses Address[]  all floating addresses
----@field share string?       path on the nodes
----@field gateway string?     pinged to find out if the controller is cut off
----@field peers boolean       there is a Baton on every node, and each looks after its own
+---@field share string?       the path of the share on the nodes
+---@field gateway string?     the address that the controller pings to detect that it is cut off
+---@field peers boolean       peer mode: batond runs on every node, and manages only its own node
 ---@field resources Element[] the children of <resources>, in start order
 ---@field requires Element[]  the <require> elements
 ---@field fences FenceElement[]  the <fence> elements
----@field ping_hosts string[]  "address:port" each
+---@field ping_hosts string[]  the ping hosts, each as "address:port"
 group = {}
 
---- The <set name= value=/> of the configuration. Values that look like a number or true/false are
---- converted; a name that is not set is nil.
+--- The values of the <set name= value=/> elements, by name. Numbers, "true" and "false" are converted from strings. A
+--- name that is not set is nil.
 ---@type table<string, string|number|boolean>
 param = {}
 
 -- ---- The policy ------------------------------------------------------------------------
 
 ---@alias Health fun(node: Node): boolean?, string?
---- Third result: true if the node is unreachable (ssh failed); an action then ends at once.
+--- Returns a result and a detail. A third value of true means that the node is unreachable, which ends an action.
 ---@alias StatusCheck fun(node: Node): boolean|Result|nil, string?, boolean?
 ---@alias Guard fun(node: Node, group: Group): boolean, string?, number?
 
---- One edge that the policy may propose. `when` returns true or false, the reason, and the seconds after
---- which it should be asked again although nothing was observed. An edge that the machine
---- does not have is refused when the policy is loaded.
+--- An automatic move, in the policy key `transitions`.
 ---@class Transition
 ---@field from "Standby"
 ---@field to "FailingOver"|"FailingBack"
----@field when Guard
+---@field when Guard  a guard: a function(node, group) that returns true or false, a reason, and the seconds after which
+---   to call it again
 
---- What is tried on a node before anything moves.
+--- A repair that is tried on a node before the service moves.
 ---@class Remediation
----@field name? string           name in the journal; the name of `run` if missing
----@field when fun(node: Node): boolean, string?
----@field run "restart"|Action|fun(node: Node): boolean?, string?  "restart", on the active node only: Baton stops
----   the resources back to the first broken one, and starts them again
----@field deadline? number       of "restart": seconds for each start (the resource's timeout)
----@field requirement? boolean   it repairs a requirement and starts no resource, so it also runs while one fails
----@field attempts? integer      within `within`; then the active node may be given up (2)
----@field within? number         seconds (60)
----@field on? "active"|"any"     "any": on the other nodes too ("active")
+---@field name? string           the name in the journal (default: the name of `run`)
+---@field when fun(node: Node): boolean, string?  returns whether the repair is needed, and why
+---@field run "restart"|Action|fun(node: Node): boolean?, string?  the repair. "restart", only for the active node,
+---   stops the resources back to the first broken one, and starts them again
+---@field deadline? number       for "restart": seconds for each start (default: the resource's timeout)
+---@field requirement? boolean   this repairs a requirement and starts no resource, so it runs while a requirement fails
+---@field attempts? integer      maximum attempts in `within` seconds, after which a failover may follow (default: 2)
+---@field within? number         the period for `attempts`, in seconds (default: 60)
+---@field on? "active"|"any"     "any": repair the standbys too (default: "active")
 
---- What an external monitoring system may trigger by reporting "down" or "all clear". An alarm skips the
---- waiting time of `active_unhealthy_for` and `preferred_healthy_for`; all other guards still apply,
---- and so do a pause and a hold.
+--- The moves that an external monitoring system may trigger by reporting "down" or "all clear". An alarm skips the
+--- delay of `active_unhealthy_for` and `preferred_healthy_for`; all other guards, a pause and a block still apply.
 ---@class Alerts
----@field down? "nothing"|"failover"   away from the node that is reported down, if it is the active node;
----   an alarm that names no node refers to the active node ("nothing")
----@field clear? "nothing"|"failback"  to the preferred node, once it is healthy ("nothing")
+---@field down? "nothing"|"failover"   fail over if the active node is reported down; an alarm that names no node refers
+---   to the active node (default: "nothing")
+---@field clear? "nothing"|"failback"  on an all-clear, fail back once the preferred node is healthy (default:
+---   "nothing")
 
 ---@class PolicySpec
 ---@field resources (Resource|Resource[])[]  started first to last, stopped last to first
----@field requires? table<string, Probe|Resource|false>  what a node needs before a start; a move does not touch it
----@field probes? table<string, Probe|false>  added to the default ones; false removes one. A name may not be that of
----   a field of Node
----@field warn_only? string[]           probes that the default health ignores
----@field health? Health                may this node serve? With a reason
----@field transitions? Transition[]     {}: the service never moves by itself
----@field remediation? (Remediation|function)[]  tried before a move; the module remediation makes the usual ones
----@field fence? Action[]               levels, mildest first, for a node that can't be confirmed stopped
----   They come before those of <fence>
----@field settings? table               the result of defaults.read, if the policy has settings of its own
+---@field requires? table<string, Probe|Resource|false>  preconditions for a start on a node; a move does not touch them
+---@field probes? table<string, Probe|false>  added to the default probes; false removes one. A probe must not have the
+---   name of a field of Node
+---@field warn_only? string[]           probes that the default `health` ignores
+---@field health? Health                returns whether a node may serve, and why
+---@field transitions? Transition[]     the automatic moves; {}: the service never moves by itself
+---@field remediation? (Remediation|function)[]  repairs to try before a move; see the module remediation
+---@field fence? Action[]               fence levels, mildest first, for a node that can't be confirmed stopped. They
+---   are tried before the <fence> elements
+---@field settings? table               the result of defaults.read, if the policy has its own settings
 ---@field defaults? boolean             false: no default probes, remediation, transitions or fence, and a node is
----   healthy if all probes are ok (true)
----@field status_every? number          seconds between two status checks (the setting `every`)
----@field settle? number                seconds after start-up before anything is started (10)
----@field status_deadline? number         seconds for one look (5)
----@field status_fall? integer            failed looks in a row until an active node counts as not serving (3)
----@field alerts? Alerts                what an external alarm may trigger; if missing it is logged, and
----   moves nothing
----@field checks? Check[]               what must pass for the group to be ready
----@field cluster? Check[]              columns of `baton cluster`
----@field init? Step[]                  `baton init`: a fresh installation
----@field migrate? Step[]               `baton migrate`: an existing one
----@field clean? Step[]                 `baton migrate --clean`: remove what a migration has moved aside
+---   healthy if all probes are ok (default: true)
+---@field status_every? number          seconds between two status checks (default: the setting `every`)
+---@field settle? number                seconds to wait for silent nodes after batond starts (default: 10)
+---@field status_deadline? number       timeout in seconds of one status check (default: 5)
+---@field status_fall? integer          consecutive failed status checks until the active node is not serving (default:
+---   3)
+---@field alerts? Alerts                the moves that an external alarm may trigger (default: alarms are only logged)
+---@field checks? Check[]               checks that must pass for the group to be ready
+---@field cluster? Check[]              the columns of `baton cluster`
+---@field init? Step[]                  the steps of `baton init`, which sets up a fresh installation
+---@field migrate? Step[]               the steps of `baton migrate`, which converts an existing installation
+---@field clean? Step[]                 the steps of `baton migrate --clean`, which removes what a migration moved aside
 
---- Check the table. An unknown key or a wrong type is an error with file and line.
+--- Validates a policy and fills in its defaults. Raises an error with file and line for an unknown key or a wrong type.
 ---@param spec PolicySpec
 ---@return PolicySpec
 function policy(spec) end
@@ -178,152 +170,161 @@ function policy(spec) end
 
 ---@class Probe
 
+--- The keys that all periodic probes accept.
 ---@class ProbeOptions
----@field every? number    seconds between two probes (2)
----@field timeout? number  seconds (1)
----@field patience? number seconds to wait for an answer once connected: tcp with `expect`, smtp, imap,
----   pop3, http. After that the probe fails at once, whatever `fall` is (30)
----@field fall? integer    failures (or unknowns) in a row that change the status (3)
----@field rise? integer    successes in a row that change the status (2)
----@field on? "all"|"active"|"others"  on which nodes; elsewhere it is "resting" ("all")
----@field via? "node"|"floating"  ask the first floating address, not the node's own ("node")
+---@field every? number    the interval in seconds (default: 2)
+---@field timeout? number  seconds (default: 1)
+---@field response_timeout? number seconds to wait for a response once connected, for tcp with `expect`, smtp, imap,
+---   pop3 and http. After that the probe fails at once, regardless of `fall` (default: 30)
+---@field fall? integer    consecutive failed or unknown results that change the status (default: 3)
+---@field rise? integer    consecutive successes that change the status (default: 2)
+---@field on? "all"|"active"|"others"  the nodes to probe; on the rest the status is "resting" (default: "all")
+---@field via? "node"|"floating"  "floating": probe the first floating address, not the node's own (default: "node")
 
 probe = {}
 
+--- The keys of `probe.tcp`.
 ---@class TcpProbe : ProbeOptions
----@field port integer
----@field send? string    bytes to send first. The server must answer; without `expect`, any answer passes
----@field expect? string  what the server's first line must start with
----@field host? string    instead of the node's address
----@field tripwire? boolean|string  as in MailProbe
+---@field port integer    the TCP port
+---@field send? string    bytes to send first. The server must respond; without `expect`, any response passes
+---@field expect? string  the required prefix of the server's first line
+---@field host? string    the host to probe (default: the node's address)
+---@field tripwire? boolean|string  as for `probe.smtp`
 
---- Connect, and read the first line if `expect` is given.
+--- Returns a probe that opens a TCP connection, and reads the first line if `expect` is given.
 ---@param spec TcpProbe
 ---@return Probe
 function probe.tcp(spec) end
 
---- Does the node's sshd answer? The probe is a keepalive message on the connection that commands use, so
---- it needs no login and no process. Never probe sshd with probe.tcp: sshd locks out clients that don't log in.
---- A node that refuses the login passes, because it is alive. So does the controller's own machine.
+--- Returns a probe that sends a keepalive on Baton's ssh connection. A node that refuses the login passes, because it
+--- is alive. Never probe sshd with `probe.tcp`: sshd locks out clients that don't log in.
 ---@param spec ProbeOptions
 ---@return Probe
 function probe.ssh(spec) end
 
+--- The keys of `probe.ping`.
 ---@class PingProbe : ProbeOptions
----@field every? number    seconds between two pings (0.1)
----@field timeout? number  seconds, longer than the round trip (half of every)
----@field host? string     an address, instead of the node's
+---@field every? number    seconds between two pings (default: 0.1)
+---@field timeout? number  seconds; must exceed the round-trip time (default: half of `every`)
+---@field host? string     the IP address to ping (default: the node's address)
 
---- A heartbeat: an ICMP echo. If one is missed all other probes of the node run at once. A
---- active node that fails it answers nothing at all, so if there are fences it is fenced first, and
---- only asked to stop if they fail. A node that has never answered is unknown, not failed: a firewall
---- may drop pings. So is one that fails while the node answers another probe by TCP. A virtual server
---- may freeze for longer than 0.3 s while it is moved or snapshotted: take 0.5 or more there.
+--- Returns a heartbeat probe, which sends ICMP echoes. A missed echo runs all other probes of the node at once. If the
+--- active node fails this probe, it is fenced first, and a stop is tried only if no fence succeeds. The result is
+--- unknown, not failed, if the node has never answered a ping (a firewall may drop them) or still answers a TCP probe.
+--- A virtual server may freeze for over 0.3 s during a migration or snapshot: set `every` to 0.5 or more.
 ---@param spec PingProbe
 ---@return Probe
 function probe.ping(spec) end
 
+--- The keys of `probe.smtp`, `probe.imap` and `probe.pop3`.
 ---@class MailProbe : ProbeOptions
----@field port? integer     the protocol's standard port if missing
----@field tls? "none"|"starttls"|"tls"  ("none")
----@field verify? boolean   check the certificate (false)
----@field ca_file? string   instead of the system's
----@field host? string      instead of the node's address
----@field tripwire? boolean|string  true: hold a connection to the active node open; when it ends, ask at
----   once, and every 2 ms, until `fall` failures in a row or one ok have settled it. A pid file
----   ("/run/x.pid"): if the node is this machine, as with a Baton on every node, do so when that
----   process ends (false)
+---@field port? integer     the TCP port (default: the protocol's standard port)
+---@field tls? "none"|"starttls"|"tls"  the encryption (default: "none")
+---@field verify? boolean   verify the server's certificate (default: false)
+---@field ca_file? string   a file of CA certificates (default: the system's)
+---@field host? string      the host to probe (default: the node's address)
+---@field tripwire? boolean|string  true: keep an idle connection to the active node; when it closes, probe at once and
+---   every 2 ms, until one success or `fall` failures. A pid file such as "/run/x.pid": do the same when that process
+---   exits, if the node is the local machine, as in peer mode (default: false)
 
---- Banner and EHLO; without TLS also whether the server has room for a mail: none is sent.
+--- Returns an SMTP probe: banner and EHLO. Without TLS it also checks that the server has room for mail, but sends
+--- none.
 ---@param spec MailProbe
 ---@return Probe
 function probe.smtp(spec) end
 
---- Banner and CAPABILITY.
+--- Returns an IMAP probe, which reads the banner and sends CAPABILITY.
 ---@param spec MailProbe
 ---@return Probe
 function probe.imap(spec) end
 
---- Banner and CAPA.
+--- Returns a POP3 probe, which reads the banner and sends CAPA.
 ---@param spec MailProbe
 ---@return Probe
 function probe.pop3(spec) end
 
+--- The keys of `probe.http`.
 ---@class HttpProbe : ProbeOptions
----@field path? string     "/" if missing
----@field port? integer    the scheme's standard port if missing
----@field scheme? "http"|"https"  ("http")
----@field url? string      instead of path, port and scheme; the connection goes to the node
----@field host? string     instead of the node's address
----@field method? string   ("GET")
----@field expect? integer  the status wanted; any below 400 if missing
----@field match? string    what the body must contain
----@field verify? boolean  check the certificate (true)
----@field ca_file? string  instead of the system's
+---@field path? string     the URL path (default: "/")
+---@field port? integer    the TCP port (default: the scheme's standard port)
+---@field scheme? "http"|"https"  the URL scheme (default: "http")
+---@field url? string      replaces path, port and scheme; the connection still goes to the node
+---@field host? string     the host to probe (default: the node's address)
+---@field method? string   the HTTP method (default: "GET")
+---@field expect? integer  the expected HTTP status (default: any below 400)
+---@field match? string    text that the response body must contain
+---@field verify? boolean  verify the server's certificate (default: true)
+---@field ca_file? string  a file of CA certificates (default: the system's)
 ---@field headers? table<string, string>
----@field secret? string   name of a secret, sent as bearer token
+---@field secret? string   name of a secret, sent as a bearer token
 
+--- Returns a probe that sends an HTTP request, and checks the status and the body.
 ---@param spec HttpProbe
 ---@return Probe
 function probe.http(spec) end
 
+--- The keys of `probe.exec`.
 ---@class ExecProbe : ProbeOptions
----@field command string[]|fun(node: Node): string[]
----@field where? "node"|"controller"  ("node")
----@field input? string    on standard input
+---@field command string[]|fun(node: Node): string[]  the program and its arguments
+---@field where? "node"|"controller"  the machine on which the command runs (default: "node")
+---@field input? string    the command's standard input
 ---@field env? table<string, string>      environment variables
----@field secrets? table<string, string>  more of them; each value is the name of a <secret>, masked in the output
----@field asks? string     what it asks, for the simulated world: "service:postfix.running"
----@field tripwire? string a pid file, as in MailProbe; on other machines it does nothing
+---@field secrets? table<string, string>  environment variables whose values name a <secret>; masked in the output
+---@field query? string     the condition that the command tests, for the simulator: "service:postfix.running"
+---@field tripwire? string a pid file, as for `probe.smtp`; ignored for remote nodes
 
---- Exit 0 is ok, any other is failed; an ssh error or a timeout is unknown.
+--- Returns a probe that runs a command. Exit code 0 is ok, any other is failed; an ssh error or a timeout is unknown.
 ---@param spec ExecProbe
 ---@return Probe
 function probe.exec(spec) end
 
+--- The keys of `probe.address`.
 ---@class AddressProbe : ProbeOptions
----@field address? string    "10.9.0.100/24"; all of the group's if missing
----@field interface? string  on the node; the group's if missing
+---@field address? string    such as "10.9.0.100/24" (default: all floating addresses of the group)
+---@field interface? string  the network interface on the node (default: the group's)
 
---- Are the floating addresses on the node? A node that can't say is unknown, never failed.
+--- Returns a probe that checks that the node has the floating addresses. If the node can't be queried, it is unknown.
 ---@param spec? AddressProbe
 ---@return Probe
 function probe.address(spec) end
 
+--- The keys of `probe.share`.
 ---@class ShareProbe : ProbeOptions
----@field path? string      the group's share if missing
----@field mounted? boolean  false: a directory that need not be a mount point itself (true)
+---@field path? string      the directory to test (default: the group's share)
+---@field mounted? boolean  false: the directory need not be a mount point (default: true)
 
---- Is the share mounted on the node and can it be written? With the setting `sudo`, root writes.
+--- Returns a probe that checks that the share is mounted and writable. With the setting `sudo`, it writes as root.
 ---@param spec? ShareProbe
 ---@return Probe
 function probe.share(spec) end
 
+--- The keys of `probe.clock`.
 ---@class ClockProbe : ProbeOptions
----@field max_skew? number  seconds (2)
+---@field max_skew? number  the largest allowed clock offset, in seconds (default: 2)
 
---- The node's clock against the controller's and another node's; `value` is the offset.
+--- Returns a probe that compares the node's clock with the controller's and another node's. `value` is the offset.
 ---@param spec? ClockProbe
 ---@return Probe
 function probe.clock(spec) end
 
+--- The keys of `probe.custom`.
 ---@class CustomProbe : ProbeOptions
----@field run fun(node: Node): boolean|Result|nil, string?, number?  true, false or nil (can't say),
----   a detail, a value. May wait.
----@field pure? boolean  true: `run` changes no variable outside itself, so `health` and the guards
----   need not be evaluated again after each run (false)
+---@field run fun(node: Node): boolean|Result|nil, string?, number?  returns true, false or nil (unknown), a detail, and
+---   a measured value. May wait
+---@field pure? boolean  true: `run` changes no outside variable, so `health` and the guards need not be evaluated again
+---   after each run (default: false)
 
+--- Returns a probe that calls a Lua function.
 ---@param spec CustomProbe
 ---@return Probe
 function probe.custom(spec) end
 
 ---@class AlertProbe
----@field expires? number  seconds after which the status becomes unknown again (86400)
----@field on? "all"|"active"|"others"  ("all")
+---@field expires? number  seconds after which the status becomes unknown again (default: 86400)
+---@field on? "all"|"active"|"others"  the nodes to which the probe applies (default: "all")
 
---- What an external monitoring system reports about a node: failed after "down", ok after the all-clear. The probe
---- never runs; a report (`baton alert`, POST /v1/groups/GROUP/alerts) sets it at once. It is unknown until the
---- first report. An alarm that names no node refers to the active node at the time the alarm begins.
+--- Returns a probe whose status a monitoring system sets with `baton alert` or the API: failed after "down", ok after
+--- the all-clear, and unknown before. An alarm that names no node refers to the node that is active when it begins.
 ---@param spec AlertProbe
 ---@return Probe
 function probe.alert(spec) end
@@ -332,110 +333,111 @@ function probe.alert(spec) end
 
 ---@class Action
 
---- A fence level or a remediation.
---- An action succeeds when `run` returns nothing or true, and `look`, if there is one, then
---- says true (it is asked again until the deadline). It fails when `run` raises or returns
---- false, "why". nil, "why" means that the node is unreachable. If `look` says true at
---- first, the work is already done and `run` is not called.
+--- A fence level or a remediation. An action succeeds if `run` returns nothing or true, and `status`, if given, then
+--- returns true; `status` is polled until the deadline. The action fails if `run` raises an error or returns false and
+--- a reason; nil and a reason mean that the node is unreachable. If `status` is true beforehand, `run` is skipped.
 ---@class ActionSpec
----@field name string
----@field run? fun(node: Node): boolean|Result|nil, string?
----@field status? StatusCheck  has the action reached its goal?
----@field is_off? StatusCheck  of a fence: is the node off? It must not change anything (`status`)
----@field effect? string      what it changes, THING.VERB: "service:postfix.stop", "address.add".
----@field deadline? number    seconds for one attempt (10)
----@field attempts? integer   (1)
----@field retry? number       seconds between attempts (1)
----@field clients_only? boolean  a fence level that ends no writes. It counts only while the node's services are
----                           seen stopped, so never for a silent node
+---@field name string         the name in the history
+---@field run? fun(node: Node): boolean|Result|nil, string?  carries out the action on a node
+---@field status? StatusCheck  returns whether the action has reached its goal
+---@field is_off? StatusCheck  for a fence: returns whether the node is off, without side effects (default: `status`)
+---@field effect? string      the action's effect for the simulator, as RESOURCE.VERB: "service:postfix.stop",
+---   "address.add"
+---@field deadline? number    timeout in seconds of one attempt (default: 10)
+---@field attempts? integer   the maximum number of attempts (default: 1)
+---@field retry? number       seconds between attempts (default: 1)
+---@field clients_only? boolean  the fence level only cuts off clients, and does not end writes. It succeeds only while
+---   the node's services are seen stopped, so never for an unreachable node
 
+--- Creates an action, for use as a fence level or a remediation.
 ---@param spec ActionSpec
 ---@return Action
 function action(spec) end
 
---- Run the administrator's programs in hooks/EVENT.d on the controller, with the node's facts.
+--- Returns an action that runs the programs in hooks/EVENT.d on the controller, with the node's details as environment.
 ---@param event string
 ---@return Action
 function hook(event) end
 
--- ---- Set-up: what `baton preflight`, `cluster`, `init` and `migrate` ask and do --------------
+-- ---- Preflight checks and set-up steps -------------------------------------------------------
 
 ---@class Check
 
---- One condition that must hold, in `checks`; or one column of `baton cluster`, in `cluster`, whose
---- detail is shown in the cell. Changes nothing, decides nothing. May wait.
+--- A condition in the policy's `checks`, or a column in its `cluster`, whose detail `baton cluster` shows in the cell.
+--- A check must have no side effects, and no failover decision depends on it.
 ---@class CheckSpec
 ---@field name string
----@field title? string    the condition: "the clocks are in step" (the name)
----@field run fun(node?: Node): boolean|Result|nil, string?, string?  passed? a detail; what to do.
----   nil: it could not be found out
----@field advice? string   what to do if the check fails and `run` gives no advice
----@field on? "each"|"group"  on each node, or once without one ("each")
----@field timeout? number  seconds (30)
----@field preflight_only? boolean  batond does not repeat it for the standby's readiness
+---@field title? string    the condition as a statement, such as "the clocks are in step" (default: the name)
+---@field run fun(node?: Node): boolean|Result|nil, string?, string?  returns whether the check passed (nil: unknown), a
+---   detail, and advice. May wait
+---@field advice? string   the advice to show if the check fails and `run` returns none
+---@field on? "each"|"group"  run the check for each node, or once without a node (default: "each")
+---@field timeout? number  seconds (default: 30)
+---@field preflight_only? boolean  batond does not repeat the check for the standby's readiness
 
+--- Creates a check, for the policy keys `checks` and `cluster`.
 ---@param spec CheckSpec
 ---@return Check
 function check(spec) end
 
 ---@class Step
 
---- One step of `baton init`, `baton migrate` or `baton migrate --clean`. It is safe to run twice: if `look` says true
---- it is done and nothing runs. `plan` says what would change, exactly, and changes nothing.
+--- One step of `baton init`, `baton migrate` or `baton migrate --clean`. A step must be idempotent: it is skipped if
+--- `status` returns true. `plan` lists the exact changes without making them.
 ---@class StepSpec
 ---@field name string
----@field title? string     (the name)
----@field on? "group"|"each"|"primary"|"standbys"  "group": once, without a node ("group")
----@field status? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  is it done? Asked in every
----   run, even if it was done before. Third: what `undo` must know, written down before `run` begins
----@field plan? fun(node?: Node): string[]  one line for each thing that would change
----@field run? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  third: what `undo`
----   needs; `memo` comes from an earlier run that did not finish, or was not undone
+---@field title? string     the text shown for the step (default: the name)
+---@field on? "group"|"each"|"primary"|"standbys"  the nodes to run on (default: "group", which is once, without a node)
+---@field status? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  returns whether the step is
+---   done, a detail, and a memo for `undo`, which is saved before `run` begins. Called even if done in an earlier run
+---@field plan? fun(node?: Node): string[]  returns one line for each change that `run` would make
+---@field run? fun(node?: Node, memo?: string): boolean|Result|nil, string?, string?  returns success, a detail, and a
+---   memo for `undo`. The argument `memo` is from an earlier run that did not finish, or was not undone
 ---@field undo? fun(node?: Node, memo?: string): boolean|Result|nil, string?
----@field human? string     instructions for a manual step. `look` checks it when the person says it
----   is done; such a step has no `run`
----@field question? boolean `human` asks for a yes, and `look` only says whether none is needed
----@field deadline? number  seconds for run or undo (60)
----@field after? string     name of an earlier step that changes what `look` sees: if that one would
----   run, a dry run does not ask `look` but `plan`. Also, as soon as this step
----   has begun, that one is not checked again
----@field undo_until? string     name of a later step: if the run ends before that is done, this one is undone at
----   once, so that a service stays stopped no longer than needed
----@field unbroken? boolean       adjacent steps with this flag are not interrupted: once the first has begun, the run
----   finishes them all even if asked to stop. Between a stop and a start nobody would serve
+---@field instructions? string  instructions for a manual step, which has no `run`. `status` verifies the step when the
+---   operator reports it done
+---@field question? boolean `instructions` is a question to confirm, and `status` only returns whether it can be skipped
+---@field deadline? number  timeout in seconds of `run` or `undo` (default: 60)
+---@field after? string     the name of an earlier step that affects this step's `status`. If the earlier step would
+---   run, a dry run calls `plan` instead of `status`. Once this step has begun, the earlier one is not checked again
+---@field undo_until? string     the name of a later step: if the run ends before that step is done, this step is undone
+---   at once, so that a service is not left stopped
+---@field uninterruptible? boolean  adjacent steps with this flag are not interrupted: once the first has begun, all are
+---   finished even if the operator cancels. Use it for a stop and a start, between which no node serves
 
+--- Creates a step, for the policy keys `init`, `migrate` and `clean`.
 ---@param spec StepSpec
 ---@return Step
 function step(spec) end
 
--- ---- Files of the service, changed as text: everything else in them stays byte for byte --------
+-- ---- Files and encodings ---------------------------------------------------------------------
 
---- True in baton-migrate, which alone runs `init`, `migrate` and `clean`, and has `rewriter` and `failover_config`.
---- A policy that builds its steps only then keeps their modules out of batond.
+--- True in baton-migrate, the only program that runs `init`, `migrate` and `clean`, and has `rewriter` and
+--- `failover_config`. Build the steps only if this is true, so that batond does not load their modules.
 ---@type boolean
 migrating = false
 
---- Counts of a rewriting.
+--- The statistics of a finished Rewriter.
 ---@class Rewritten
----@field replaced integer   prefixes
+---@field replaced integer   the number of path prefixes replaced
 ---@field bytes_in integer
 ---@field bytes_out integer
----@field sha256_in string   hex
+---@field sha256_in string   the SHA-256 of the input, in hex
 ---@field sha256_out string
----@field drives string[]    if requested: the first 100 absolute paths ("D:\\Mail", "/srv/mail") that stay
+---@field drives string[]    if requested: the first 100 absolute paths ("D:\\Mail", "/srv/mail") that no rule matched
 
 ---@class Rewriter
----@field feed fun(self: Rewriter, bytes: string): string?, string?  what comes out; nil and why
----@field finish fun(self: Rewriter): string?, Rewritten|string      the rest; nil and why
+---@field feed fun(self: Rewriter, bytes: string): string?, string?  returns the next output, or nil and an error
+---@field finish fun(self: Rewriter): string?, Rewritten|string  returns the last output and statistics, or nil and why
 
 ---@class RewriterSpec
 ---@field rules { from: string, to: string }[]
----@field format? "auto"|"xml"|"json"  ("auto")
----@field drives? "no"|"windows"|"linux"  ("no")
+---@field format? "auto"|"xml"|"json"  the file format (default: "auto")
+---@field drives? "no"|"windows"|"linux"  which kind of unmatched absolute paths to report (default: "no")
 
---- Rewrite path prefixes in an XML or JSON file that comes in pieces: whole path components, either
---- slash, any case, in text and attribute values, or strings. With `drives` it also names the
---- absolute paths, of Windows or Linux, that match no rule; a rule from a path to itself allows that path.
+--- Returns a streaming rewriter of path prefixes in XML text and attribute values, or in JSON strings. A rule matches
+--- whole path components, with either slash and in any case. With `drives` the rewriter also reports the absolute paths
+--- that match no rule; a rule from a path to itself allows that path.
 ---@param spec RewriterSpec
 ---@return Rewriter
 function rewriter(spec) end
@@ -445,100 +447,97 @@ function rewriter(spec) end
 ---@field FailoverIPAddress? string
 ---@field IsEnabled? boolean
 
---- The three settings of a failoverConfig.xml, found by local name at any depth. nil and why if
---- it can't be read or has one of them twice.
+--- Parses the three settings of SmarterMail's failoverConfig.xml. They are found by local name at any depth.
 ---@param text string
----@return FailoverSettings?, string?
+---@return FailoverSettings?, string?  nil and an error if the text is invalid, or has a setting twice
 function failover_settings(text) end
 
---- The text with these settings, all else byte for byte. A setting that is missing is added at the
---- end of its root; "" becomes a whole new file. nil and why on failure.
----@param text string
+--- Returns the text of a failoverConfig.xml with these settings changed. All other bytes are preserved. A missing
+--- setting is appended to the root element.
+---@param text string  "" creates a new file
 ---@param settings FailoverSettings
----@return string?, string?
+---@return string?, string?  nil and an error on failure
 function failover_config(text, settings) end
 
---- base64 with padding (RFC 4648, section 4).
+--- Encodes bytes as base64 with padding (RFC 4648, section 4).
 ---@param bytes string
 ---@return string
 function to_base64(bytes) end
 
---- The text of a file in the library's folder "scripts", without the comment at its top and without its last line
---- feed. Only while the policy is loaded. Raises if there is no such file.
----@param name string  "dovecot/status.sh", "nlb/node.ps1" or "watcher/timer.pl"
+--- Returns the text of a file in the library's directory "scripts". Its header comment and final newline are removed.
+--- Available only while the policy is loaded. Raises an error if the file does not exist.
+---@param name string  such as "dovecot/status.sh", "nlb/node.ps1" or "watcher/timer.pl"
 ---@return string
 function script_file(name) end
 
---- The decoded bytes; nil and why if the text is not base64.
+--- Decodes base64.
 ---@param text string
----@return string?, string?
+---@return string?, string?  the bytes, or nil and an error if the text is not base64
 function from_base64(text) end
 
 -- ---- Calls that wait ---------------------------------------------------------------------
 
---- How a request ended. ok: yes. failed: it was asked and the answer is no. unknown: it could
---- not be asked (no route, ssh itself failed, a script that timed out).
+--- The result of a request: `ok` if it succeeded, `failed` if it was made and the outcome is negative, or `unknown` if
+--- it could not be made (no route, an error of ssh itself, a script that timed out).
 ---@class Result
 ---@field ok boolean
 ---@field failed boolean
 ---@field unknown boolean
----@field code integer    exit code, HTTP status or mail reply; -1: none
+---@field code integer    the exit code, HTTP status or mail reply code; -1: none
 ---@field latency number  seconds
----@field detail string   one sentence
----@field out string      standard output, or the body
+---@field detail string   a one-sentence description of the result
+---@field out string      standard output, or the HTTP response body
 ---@field err string      standard error
----@field cut boolean     some of the output was discarded
----@field terminated boolean  the node has ended the command, up to a second before its timeout
----@field refused boolean tcp: the host is there, and nothing listens on that port
+---@field truncated boolean  the output was truncated
+---@field terminated boolean  the node terminated the command, up to a second before its timeout
+---@field refused boolean for tcp: the host is reachable, but refused the connection
 
+--- The keys of `exec`.
 ---@class ExecRequest
----@field command string[]    words, never a line; no shell interprets them
----@field node? Node          nil: on the controller
+---@field command string[]    the program and its arguments; no shell interprets them
+---@field node? Node          the node on which the command runs (default: the controller)
 ---@field host? string        instead of `node`: the name of a <host> of one of the group's fences
----@field input? string       on standard input
+---@field input? string       the command's standard input
 ---@field env? table<string, string>      environment variables
----@field secrets? table<string, string>  more of them; each value is the name of a <secret>, masked in the output
----@field timeout? number     seconds (10)
----@field output_max? integer bytes kept of each stream: on a node the first of stdout, and the last of stderr
----@field effect? string      what it changes, for the simulated world: THING.VERB, where stop,
----   down, delete, remove and off take the thing down, and all other verbs bring it up.
----   "service:postfix.stop" is one service of the node, "service.stop" all. Of a command that runs
----   elsewhere, the node comes first: node.name .. ".service:postfix.stop"
----@field asks? string        what it asks, for the simulated world: "service:postfix.running", or
----   node.name .. ".service:postfix.running" if it runs elsewhere.
----   stopped, down and gone ask whether the thing is down, other verbs whether it is up
----@field fresh? boolean      log in anew, though a connection is open (false)
----@field urgent? boolean     it gets a session on the node before probes do, as a step does (false)
----@field share? boolean      on Windows: log in at the group's share first (false); `powershell.run` sets it
----@field housekeeping? boolean  it changes no resource, so a scenario does not count it as "a command" (false)
----@field confidential? boolean  input and output are a file's content, which `baton support` leaves out (false)
----@field progress? "rsync"|"robocopy"  the format of its progress output, for `baton migrate`
+---@field secrets? table<string, string>  environment variables whose values name a <secret>; masked in the output
+---@field timeout? number     seconds (default: 10)
+---@field output_max? integer bytes to keep of each stream: on a node, the start of stdout and the end of stderr
+---@field effect? string      the command's effect for the simulator, as RESOURCE.VERB. The verbs stop, down, delete,
+---   remove and off take RESOURCE down; all others bring it up. "service:postfix.stop" stops one service,
+---   "service.stop" all. If the command runs on another machine, prefix the node: node.name .. ".service:postfix.stop"
+---@field query? string       the condition that the command tests, for the simulator: "service:postfix.running", with a
+---   node prefix as in `effect`. The verbs stopped, down and gone test that RESOURCE is down; all others that it is up
+---@field fresh? boolean      log in again even if a connection is open (default: false)
+---@field urgent? boolean     the command gets a session on the node before probes do, like a step (default: false)
+---@field share? boolean      on Windows: log in to the group's share first (default: false); `powershell.run` sets this
+---@field housekeeping? boolean  the command changes no resource, so scenarios do not count it (default: false)
+---@field confidential? boolean  input and output are file contents, which `baton support` omits (default: false)
+---@field progress? "rsync"|"robocopy"  the format of the command's progress output, for `baton migrate`
 
---- Run a program. Waits until it has ended and its output is closed: what it leaves running on a node
---- needs streams of its own, or the request times out (see remote.detached).
+--- Runs a program. Waits until it has exited and its output is closed, so a process that it leaves running on a node
+--- must redirect its output, or the request times out.
 ---@param request ExecRequest
 ---@return Result
 function exec(request) end
 
 ---@class HttpRequest
 ---@field url string
----@field method? string      ("GET")
+---@field method? string      the HTTP method (default: "GET")
 ---@field body? string
 ---@field headers? table<string, string>
----@field expect? integer     the status wanted; any below 400 if missing
----@field match? string       what the body must contain
+---@field expect? integer     the expected HTTP status (default: any below 400)
+---@field match? string       text that the response body must contain
 ---@field connect_to? string  the host to connect to instead of the URL's
----@field verify? boolean     check the certificate (true)
+---@field verify? boolean     verify the server's certificate (default: true)
 ---@field ca_file? string
----@field secret? string      name of a secret, sent as bearer token
----@field body_secret? string name of a secret that takes the place of each {{secret}} in the body,
----   escaped as JSON text is
----@field body_max? integer   bytes kept of the answer
----@field timeout? number     seconds (10)
----@field effect? string      what it changes, for the simulated world, as in ExecRequest
----@field asks? string        what it asks, likewise
+---@field secret? string      name of a secret, sent as a bearer token
+---@field body_secret? string name of a secret whose JSON-escaped value replaces each {{secret}} in the body
+---@field body_max? integer   bytes to keep of the response body
+---@field timeout? number     seconds (default: 10)
+---@field effect? string      the request's effect for the simulator, as in ExecRequest
+---@field query? string       the condition that the request tests, for the simulator, as in ExecRequest
 
---- Make an HTTP request. Waits.
+--- Sends an HTTP request. Waits.
 ---@param request HttpRequest
 ---@return Result
 function http(request) end
@@ -546,20 +545,20 @@ function http(request) end
 ---@class TcpRequest
 ---@field host string
 ---@field port integer
----@field expect? string   what the first line must start with
----@field timeout? number  seconds (10)
+---@field expect? string   the required prefix of the server's first line
+---@field timeout? number  seconds (default: 10)
 
---- Connect. Waits.
+--- Opens a TCP connection, and reads the first line if `expect` is given. Waits.
 ---@param request TcpRequest
 ---@return Result
 function tcp(request) end
 
 ---@class SshRequest
 ---@field node Node|string
----@field timeout? number   seconds (1)
----@field patience? number  seconds for a login, once the node has accepted the connection (0)
+---@field timeout? number   seconds (default: 1)
+---@field response_timeout? number  seconds for a login, once the node has accepted the connection (default: 0)
 
---- Ask whether a node's sshd answers, as probe.ssh does. Waits.
+--- Checks whether a node's sshd answers, as probe.ssh does. Waits.
 ---@param request SshRequest
 ---@return Result
 function ssh(request) end
@@ -568,151 +567,152 @@ function ssh(request) end
 ---@field proto "smtp"|"imap"|"pop3"
 ---@field host string
 ---@field port? integer
----@field tls? "none"|"starttls"|"tls"  ("none")
+---@field tls? "none"|"starttls"|"tls"  the encryption (default: "none")
 ---@field verify? boolean
 ---@field ca_file? string
----@field timeout? number  seconds (10)
+---@field timeout? number  seconds (default: 10)
 
---- An ICMP echo to an address. Waits.
----@param request { host: string, timeout?: number }  seconds (1)
+--- Sends an ICMP echo request to an address. Waits.
+---@param request { host: string, timeout?: number }  timeout: seconds (default: 1)
 ---@return Result
 function ping(request) end
 
---- Banner and greeting of a mail server. Waits.
+--- Connects to a mail server, reads its banner and sends the protocol's greeting. Waits.
 ---@param request MailRequest
 ---@return Result
 function mail(request) end
 
 ---@class AddressRequest
----@field op "add"|"delete"|"present"|"announce"|"unique"  unique fails if another machine answers for the address;
----   `out` is then its MAC address
----@field node Node          any but a Windows one
----@field interface? string  the group's if missing
----@field address? string    the group's first floating address if missing
----@field label? string      of an IPv4 address that is added: "eth0:mail"
----@field timeout? number    seconds (10)
+---@field op "add"|"delete"|"present"|"announce"|"unique"  "unique" fails if another machine answers for the address;
+---   `out` is then that machine's MAC address
+---@field node Node          must not be a Windows node
+---@field interface? string  the network interface (default: the group's)
+---@field address? string    the address with its prefix length (default: the group's first floating address)
+---@field label? string      the label of an added IPv4 address, such as "eth0:mail"
+---@field timeout? number    seconds (default: 10)
 
---- A floating address on a node: by the daemon itself if the transport is local, else by the
---- node's `ip`, which is kept running, so that a request takes one round trip. Waits.
+--- Adds, removes, checks or announces a floating address on a node. batond does this itself if the transport is local;
+--- otherwise it uses a long-running `ip` process on the node, so that a request takes one round trip. Waits.
 ---@param request AddressRequest
 ---@return Result
 function address(request) end
 
---- Waits.
+--- Suspends the calling task for this many seconds. Waits.
 ---@param seconds number
 function sleep(seconds) end
 
---- Run functions side by side; goes on when all have ended. Waits.
+--- Runs the functions concurrently, and returns when all have finished. Waits.
 ---@param ... fun()
 function parallel(...) end
 
 ---@class RetrySpec
----@field attempts? integer  (3)
----@field pause? number      seconds between attempts (1)
+---@field attempts? integer  the maximum number of attempts (default: 3)
+---@field pause? number      seconds between attempts (default: 1)
 ---@field run fun(): any, string?
 
---- Call `run` until it does not raise and does not return false, nil with a reason, or a
---- result that is not ok. What the last attempt returned or raised is passed on. Waits.
+--- Calls `run` until it succeeds. An error, false, nil with a reason, and a Result that is not ok are failures. Waits.
 ---@param spec RetrySpec
----@return any ...
+---@return any ...  the results of the last attempt; an error of that attempt is raised again
 function retry(spec) end
 
---- The results of f(…), or nil and "timed out after N s" after it was stopped. Waits.
+--- Calls f(…), and cancels the call after `seconds`. Waits.
 ---@param seconds number
 ---@param f function
 ---@param ... any  arguments for f
+---@return any ...  the results of f, or nil and "timed out after N s"
 function deadline(seconds, f, ...) end
 
--- ---- Time, chance, words -----------------------------------------------------------------
+-- ---- Time, random numbers, logging and secrets -------------------------------------------
 
---- Seconds of a clock that never jumps.
+--- Returns the time of a monotonic clock, in seconds.
 ---@return number
 function now() end
 
---- Seconds since 1970 (UTC), for people and for hours of the day.
+--- Returns the wall-clock time in seconds since 1970 (UTC). Use it for display and for times of day.
 ---@return number
 function wall() end
 
---- As math.random, but repeatable in simulations.
+--- Works like math.random, but is reproducible in simulations.
 ---@param m? integer
 ---@param n? integer
 ---@return number
 function random(m, n) end
 
---- A line in the log: log(text), or log(level, text).
----@param level "debug"|"info"|"warning"|"alert"|string  the level, or the text ("info" then)
+--- Writes a line to the log: log(text), or log(level, text).
+---@param level "debug"|"info"|"warning"|"alert"|string  the level, or the text to log at level "info"
 ---@param text? string
 function log(level, text) end
 
---- A secret of the configuration, for `secret=` of http; its value is never seen here.
+--- Checks that the configuration has this <secret>, and raises an error if not. A policy never sees a secret's value.
 ---@param name string
----@return string
+---@return string name  for the fields `secret` and `secrets` of requests and probes
 function secret(name) end
 
--- ---- Guards: `require "guards"` and `require "damping"`, or by name alone -----------------------------
+-- ---- Guards: globals, also available from `require "guards"` and `require "damping"` -----------------
 
---- Nobody owns the group, or its active node has been unhealthy for `s` seconds.
+--- Returns a guard that is true if the group has no active node, or that node has been unhealthy for `s` seconds.
 ---@param s number
 ---@return Guard
 function active_unhealthy_for(s) end
 
---- The node is preferred over the active node and has been fit and standing by for `s` seconds.
+--- Returns a guard that is true if the node is preferred over the active node, and a healthy standby for `s` seconds.
 ---@param s number
 ---@return Guard
 function preferred_healthy_for(s) end
 
---- An all-clear from outside wants a failback to the node, and it is healthy: for a policy that moves back
---- only then. See `alerts` of the policy.
+--- Returns a guard that is true if an external all-clear requests a failback to the node, and the node is healthy. Use
+--- it to fail back only on an all-clear; see Alerts.
 ---@return Guard
 function all_clear() end
 
---- All of the guards are true.
+--- Returns a guard that is true if all of the guards are true.
 ---@param ... Guard
 ---@return Guard
 function all(...) end
 
---- At least one of the guards is true.
+--- Returns a guard that is true if at least one of the guards is true.
 ---@param ... Guard
 ---@return Guard
 function any(...) end
 
---- The guard is false.
+--- Returns a guard that is true if `guard` is false.
 ---@param guard Guard
 ---@return Guard
 function negate(guard) end
 
---- Fewer than `moves` unplanned moves within `within` seconds.
+--- Returns a guard that is true while there were fewer than `moves` unplanned moves in the last `within` seconds.
 ---@param spec { moves: integer, within: number }
 ---@return Guard
 function not_flapping(spec) end
 
---- Each unplanned move counts 1 and fades by half every `half_life` seconds; the sum is below
---- `limit`.
+--- Returns a guard that is true while the move penalty is below `limit`. Each unplanned move adds 1 to the penalty,
+--- which halves every `half_life` seconds.
 ---@param spec { limit: number, half_life: number }
 ---@return Guard
 function damped(spec) end
 
---- A criterion for `health`: unhealthy above `worse`, healthy again only below `better`.
+--- Returns a `health` function for a probe's value: unhealthy above `worse`, and healthy again only below `better`.
 ---@param spec { probe: string, field?: "value"|"latency", better: number, worse: number }
 ---@return fun(node: Node): boolean, string
 function hysteresis(spec) end
 
---- The last unplanned move was at least `s` seconds ago.
+--- Returns a guard that is true if the last unplanned move was at least `s` seconds ago.
 ---@param s number
 ---@return Guard
 function grace(s) end
 
---- The time is within these hours: from = "22:00", to = "04:00", days = { "sat" }, utc_offset = 1.
+--- Returns a guard that is true within a time window: { from = "22:00", to = "04:00", days = { "sat" }, utc_offset = 1
+--- }.
 ---@param spec { from: string, to: string, days?: string[], utc_offset?: number }
 ---@return Guard
 function within_hours(spec) end
 
---- A move would help: false if the active node's only fault also affects this node.
----@param spec { shared: string[], own: string[], way?: string[], taken?: { probe: string, explains: string[] } }
+--- Returns a guard that is false if the active node's only failure would also affect the target node.
+---@param spec { shared: string[], own: string[], client_path?: string[], conflict?: AddressConflict }  probe names
 ---@return Guard
-function better_place(spec) end
+function move_would_help(spec) end
 
---- The controller is not the one that is cut off, by the probe of that name ("uplink").
----@param name? string
+--- Returns a guard that is false while the controller itself is cut off from the network.
+---@param name? string  the name of the isolation.probe in `probes` (default: "uplink")
 ---@return Guard
 function not_isolated(name) end

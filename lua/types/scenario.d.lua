@@ -1,302 +1,313 @@
 ---@meta
--- The words of scenarios, for the LuaLS language server and for people: baton-scenario(7) explains
--- them. Nothing here runs, and a policy sees none of it. Times are seconds of the story.
+-- The functions of the scenario language, as annotations for LuaLS; see baton-scenario(7). This file is never
+-- executed. Times are seconds since the scenario's start. Without `service`, a fault affects all services of a node.
 
---- A story: settings, what happens, what must hold. Lists may hold lists.
+-- ---- Structure of a scenario --------------------------------------------------------------------
+
+--- Defines a scenario from a list of settings, actions and expectations. The list may contain lists.
 ---@param name string
----@return fun(parts: table): Scenario
+---@return fun(items: table): Scenario
 function scenario(name) end
 
 ---@class Scenario
----@class Part
----@class ScenarioAction : Part
----@class Moment
+---@class ScenarioItem
+---@class ScenarioAction : ScenarioItem
+---@class StepTrigger
 
---- When it must hold; without any of these, at the end.
+--- The time range of an expectation. By default a state is checked at the end, and a text or row at any time.
 ---@class When
----@field from? number  all the time from then on
----@field to? number    with `from`: until then
----@field by? number    at some moment until then; with `from`, not before that
----@field at? number    just then
+---@field from? number  throughout, from this time on
+---@field to? number    throughout, until this time
+---@field by? number    at least once by this time, and not before `from`
+---@field at? number    exactly at this time
 
---- Settings, which override those of the configuration.
+--- Overrides settings of the configuration.
 ---@param settings table<string, string|number|boolean>
----@return Part
+---@return ScenarioItem
 function set(settings) end
 
---- The nodes that serve at the start; the preferred node if missing, {}: nobody.
+--- Names the nodes that serve at the start; the default is the preferred node, and {} means none.
 ---@param nodes string[]
----@return Part
+---@return ScenarioItem
 function running(nodes) end
 
---- One action or more, at that time, or when a step of a handover begins.
----@param when number|Moment
+--- Runs one or more actions at a time, or at a step of a move.
+---@param when number|StepTrigger
 ---@param ... ScenarioAction
----@return Part
+---@return ScenarioItem
 function at(when, ...) end
 
---- A step of a handover: "start postfix", or its kind, or its action.
+--- Selects a step for `at` by its name in the timeline ("start postfix"), its kind ("start") or its action.
 ---@param name string
 ---@param options? { on?: string, nth?: integer, ends?: boolean, after?: number }
----@return Moment
+---@return StepTrigger
 function step(name, options) end
 
---- When the story is over; 60 seconds after its last time if missing.
+--- Sets the end of the scenario; the default is 60 seconds after the last time that it mentions.
 ---@param time number
----@return Part
+---@return ScenarioItem
 function ends(time) end
 
 -- ---- Faults: servers and services ---------------------------------------------------------------
 
---- Off at once; all that it ran is gone.
+--- Switches a node off at once.
 ---@param node string
 ---@return ScenarioAction
 function crash(node) end
 
---- The node freezes: it answers nothing, but keeps its state. "controller" suspends that machine.
+--- Freezes a node or a controller: it answers nothing, but keeps its services and addresses.
 ---@param node string
 ---@return ScenarioAction
 function hang(node) end
 
---- Its own disk hangs: it answers pings, but nobody can log in, and no service does its work.
+--- Makes a node's local disk hang. The node answers pings, but logins fail and its services do no work.
 ---@param node string
 ---@return ScenarioAction
 function hang_disk(node) end
 
---- Its own disk is full: its services answer and do no work, and a Baton there can't write its journal.
+--- Fills a node's local disk. Its services answer but do no work, and a peer can't write its journal.
 ---@param node string
 ---@return ScenarioAction
 function fill_node_disk(node) end
 
---- It refuses the controller's login; all else there keeps working.
+--- Makes a node refuse the controller's login. Everything else on the node keeps working.
 ---@param node string
 ---@return ScenarioAction
 function refuse_login(node) end
 
---- The daemon is restarted with another machine under this name, and the old one keeps running unseen until
---- `recover`. Among peers the old one is off, and the new one has an empty journal.
----@param node string
+--- Restarts the daemon with another machine under a node's name, until `recover`.
+---@param node string  the old machine keeps running unseen; in peer mode it is off, and the journal is empty
 ---@return ScenarioAction
 function replace(node) end
 
---- Boots, or goes on where it hung; its disk and its login work.
+--- Boots a node or resumes a hung node or controller, and ends the faults of the node's disk and login.
 ---@param node string
 ---@return ScenarioAction
 function recover(node) end
 
+--- Crashes a service.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function crash_service(node, service) end
 
---- Takes connections, answers nothing.
+--- Makes a service accept connections but not answer, until it is restarted.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function hang_service(node, service) end
 
---- Takes connections and answers nothing, also after a restart.
+--- Makes a service accept connections but not answer, even after a restart.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function jam_service(node, service) end
 
---- It answers 10 s late, also after a restart.
+--- Makes a service answer 10 seconds late, even after a restart.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function slow_service(node, service) end
 
---- It answers and does no work, also after a restart: it refuses recipients, is read-only, or has stale data.
---- A probe that only waits for its greeting does not notice.
+--- Makes a service send its greeting but fail all real work, even after a restart.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function break_service(node, service) end
 
---- The service runs again, or resumes if it hung.
+--- Restarts a crashed service, and ends a hang, jam, slowdown, breakage or crash loop.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function recover_service(node, service) end
 
---- It can't be stopped.
+--- Makes each stop of a service fail. The service keeps running.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function refuse_stop(node, service) end
 
---- It can't be started.
+--- Makes each start of a service fail.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function refuse_start(node, service) end
 
---- The node keeps its writes to the share in its cache, until a sync or until it is off.
+--- Makes a node keep its writes to the share in its cache. They stay there until a sync, or until the node is off.
 ---@param node string
 ---@return ScenarioAction
 function delay_writes(node) end
 
---- The node's watcher of self-fencing hangs, if it has one. Its watchdog then resets the node; Windows has none.
+--- Makes a node's self-fencing watcher hang. Its watchdog then resets the node (Windows has none).
 ---@param node string
 ---@return ScenarioAction
 function hang_watcher(node) end
 
---- The node stops its resources, and is off 1 s after Baton has seen that, or after 10 s.
---- With `recover` before that, it reboots.
----@param node string
+--- Shuts a node down cleanly. It stops its resources, and is off 1 s after Baton has seen that, or after 10 s.
+---@param node string  reboots instead if `recover` comes before it is off
 ---@return ScenarioAction
 function shut_down(node) end
 
---- The service crashes after each start, and the service manager restarts it every 3 s.
+--- Makes a service crash after each start, while the service manager restarts it every 3 seconds.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function crash_loop(node, service) end
 
---- The unit fails, and its processes keep running until a kill.
+--- Marks a service's unit as failed, while its processes keep running until they are killed.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function fail_unit(node, service) end
 
---- A person starts or restarts the service outside its unit. Only its port shows that it runs.
+--- Starts or restarts a service outside its unit. Only its port shows that it runs.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function run_outside_unit(node, service) end
 
---- A person stops the service that runs outside its unit.
+--- Stops a service that runs outside its unit.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function end_outside_unit(node, service) end
 
---- Each start takes so long, and continues if its command is cancelled.
+--- Makes each start of a service take `seconds`. The start continues if its command is cancelled.
 ---@param node string
 ---@param seconds number
 ---@param service? string
 ---@return ScenarioAction
 function slow_start(node, seconds, service) end
 
---- Each stop takes so long, unless a kill ends it.
+--- Makes each stop of a service take `seconds`, unless the service is killed first.
 ---@param node string
 ---@param seconds number
 ---@param service? string
 ---@return ScenarioAction
 function slow_stop(node, seconds, service) end
 
---- Each start waits so long in the job queue, unless a stop cancels it.
+--- Makes each start of a service wait `seconds` in the job queue, unless a stop cancels it.
 ---@param node string
 ---@param seconds number
 ---@param service? string
 ---@return ScenarioAction
 function queue_start(node, seconds, service) end
 
---- The stop succeeds, but the processes keep running until a kill.
+--- Makes each stop of a service report success, while its processes keep running until they are killed.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function survive_stop(node, service) end
 
---- The processes survive both a stop and a kill.
+--- Makes the processes of a service survive both a stop and a kill.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
 function survive_kill(node, service) end
 
---- It can be stopped and started again, without delay.
+--- Lets a service start and stop normally again, without refusal or delay.
 ---@param node string
 ---@param service? string
 ---@return ScenarioAction
-function obey(node, service) end
+function allow_start_stop(node, service) end
 
---- Somebody starts it by hand: "address", "service:postfix".
+--- Starts a resource on a node without Baton, as an administrator would by hand.
 ---@param node string
----@param thing string
+---@param resource string  such as "address" or "service:postfix"
 ---@return ScenarioAction
-function bring_up(node, thing) end
+function bring_up(node, resource) end
 
---- Somebody stops it by hand.
+--- Stops a resource on a node without Baton, as an administrator would by hand.
 ---@param node string
----@param thing string
+---@param resource string  such as "address" or "service:postfix"
 ---@return ScenarioAction
-function bring_down(node, thing) end
+function bring_down(node, resource) end
 
 -- ---- Faults: network, share, clocks, disks --------------------------------------------------------
 
---- Nothing comes through between two places: nodes, "controller", "client", "gateway" …
+--- Cuts the link between two places: a node, "controller", "controller2", "client", "gateway", "share" or "store".
 ---@param one string
 ---@param other string
----@param options? { one_way?: boolean }  from the first to the second only
+---@param options? { one_way?: boolean }  one_way: only from the first place to the second
 ---@return ScenarioAction
 function cut(one, other, options) end
 
+--- Makes the link between two places lose a fraction of its packets. They are resent a second later.
 ---@param one string
 ---@param other string
----@param part number  of the packets that are lost: 0.3
----@param options? { one_way?: boolean }  from the first to the second only
+---@param fraction number  from 0 to 1
+---@param options? { one_way?: boolean }  one_way: only from the first place to the second
 ---@return ScenarioAction
-function lossy(one, other, part, options) end
+function lossy(one, other, fraction, options) end
 
+--- Adds a delay of `seconds` to the link between two places.
 ---@param one string
 ---@param other string
 ---@param seconds number
----@param options? { one_way?: boolean }  from the first to the second only
+---@param options? { one_way?: boolean }  one_way: only from the first place to the second
 ---@return ScenarioAction
 function slow(one, other, seconds, options) end
 
---- The link works normally again.
+--- Ends a cut, packet loss or delay on the link between two places.
 ---@param one string
 ---@param other string
----@param options? { one_way?: boolean }  from the first to the second only
+---@param options? { one_way?: boolean }  one_way: only from the first place to the second
 ---@return ScenarioAction
 function restore_link(one, other, options) end
 
---- The share is gone, on one node or everywhere.
+--- Makes the share unavailable on one node, or on all nodes.
 ---@param node? string
 ---@return ScenarioAction
 function lose_share(node) end
 
+--- Makes the share read-only on one node, or on all nodes.
 ---@param node? string
 ---@return ScenarioAction
 function read_only_share(node) end
 
+--- Makes the share available and writable again on one node, or on all nodes.
 ---@param node? string
 ---@return ScenarioAction
 function restore_share(node) end
 
+--- Moves the wall clock of a node or of "controller" by `seconds`.
 ---@param node string
----@param seconds number  -3600: an hour back
+---@param seconds number  -3600 sets the clock back one hour
 ---@return ScenarioAction
 function jump_clock(node, seconds) end
 
+--- Makes the clock of a node or of "controller" run fast by `ppm` parts per million.
 ---@param node string
----@param ppm number  so many parts per million ahead
+---@param ppm number  negative for a slow clock
 ---@return ScenarioAction
 function drift_clock(node, ppm) end
 
---- Another machine on the network answers for the floating address.
+--- Makes another machine on the network answer for a floating address, or for all of them.
+---@param address? string
 ---@return ScenarioAction
-function steal_address() end
+function steal_address(address) end
 
+--- Ends `steal_address`.
+---@param address? string
 ---@return ScenarioAction
-function give_address_back() end
+function release_address(address) end
 
---- The network misses it when the address moves next, until it is announced again.
+--- Makes the network miss the next move of a floating address, until the address is announced again.
+---@param address? string
 ---@return ScenarioAction
-function miss_address() end
+function miss_address(address) end
 
---- The journal's disk is full.
----@param node? string
+--- Fills the disk of the journal, so that no record can be written.
+---@param node? string  in peer mode, one node; the default is all
 ---@return ScenarioAction
 function fill_disk(node) end
 
----@param node? string
+--- Ends `fill_disk`.
+---@param node? string  in peer mode, one node; the default is all
 ---@return ScenarioAction
 function free_disk(node) end
 
---- The answer that is due next comes later.
+--- Delays the next response that is due by `seconds`.
 ---@param seconds number
 ---@return ScenarioAction
 function postpone(seconds) end
@@ -304,273 +315,288 @@ function postpone(seconds) end
 -- ---- Faults: actions, fences, hooks -----------------------------------------------------------------
 
 ---@class EffectOptions
----@field on? string      one node's; else every node's
----@field times? integer  how many times; else always from now on
+---@field on? string      the affected node; the default is all nodes
+---@field times? integer  number of affected requests; the default is all
 
---- The effect does nothing, and fails. Effects are those of the policy: "address.add".
+--- Makes requests with an effect of the policy, such as "address.add", fail and change nothing.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_fails(effect, options) end
 
+--- Makes requests with an effect take `seconds` longer.
 ---@param effect string
----@param seconds number  longer than it should take
+---@param seconds number
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_slow(effect, seconds, options) end
 
---- The order arrives late, even if it was cancelled meanwhile.
+--- Makes requests with an effect arrive `seconds` late, even if they were cancelled meanwhile.
 ---@param effect string
 ---@param seconds number
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_late(effect, seconds, options) end
 
---- The order arrives in time, and once more later. Orders to the daemon's own machine arrive once.
+--- Delivers requests with an effect again after `seconds`. The daemon's own machine is not affected.
 ---@param effect string
----@param seconds number  between the two
+---@param seconds number
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_twice(effect, seconds, options) end
 
---- The effect does nothing, and reports success.
+--- Makes requests with an effect report success but change nothing.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_lies(effect, options) end
 
---- The effect happens, but reports failure.
+--- Makes requests with an effect do their work but report failure.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_denies(effect, options) end
 
---- The effect works normally again.
+--- Ends all faults of an effect.
 ---@param effect string
 ---@param options? EffectOptions
 ---@return ScenarioAction
 function action_works(effect, options) end
 
---- The fence fails, and the node keeps running.
+--- Makes fencing fail, so that the node keeps running.
 ---@return ScenarioAction
 function fence_fails() end
 
---- The fence reports success, but the node keeps running.
+--- Makes fencing report success, while the node keeps running.
 ---@return ScenarioAction
 function fence_lies() end
 
+--- Ends `fence_fails` and `fence_lies`.
 ---@return ScenarioAction
 function fence_works() end
 
---- A before-move hook says no.
+--- Makes a before-move hook refuse planned moves.
 ---@return ScenarioAction
 function veto() end
 
+--- Ends `veto`.
 ---@return ScenarioAction
 function no_veto() end
 
--- ---- Faults: with a Baton on every node ---------------------------------------------------------------
+-- ---- Faults: peer mode and etcd ---------------------------------------------------------------
 
---- Its daemon alone is stopped.
+--- Suspends batond on a node. Everything else on the node keeps running.
 ---@param node string
 ---@return ScenarioAction
-function hang_baton(node) end
+function hang_daemon(node) end
 
+--- Resumes batond on a node after `hang_daemon`.
 ---@param node string
 ---@return ScenarioAction
-function recover_baton(node) end
+function recover_daemon(node) end
 
+--- Kills the guardian of a node. batond starts a new one when it next needs one.
 ---@param node string
 ---@return ScenarioAction
 function kill_guardian(node) end
 
---- The lease store answers nobody.
+--- Makes etcd stop answering; it keeps its data, and no lease expires.
 ---@return ScenarioAction
 function lose_store() end
 
---- The store answers again, and leases get their full time again.
+--- Makes etcd answer again, and restarts the ttl of every lease.
 ---@return ScenarioAction
 function restore_store() end
 
---- The store answers again, and leases that expired meanwhile are gone.
+--- Makes etcd answer again, without the leases whose ttl passed meanwhile.
 ---@return ScenarioAction
 function restore_store_late() end
 
---- The store is reset to its state before a grant.
+--- Resets etcd to its state before the last grant, as a restored backup would.
 ---@return ScenarioAction
 function roll_back_store() end
 
---- The node's fencing token is lost.
+--- Deletes the fencing token of a node.
 ---@param node string
 ---@return ScenarioAction
 function lose_fencing_token(node) end
 
--- ---- The daemon, and who commands it --------------------------------------------------------------------
+-- ---- The daemon, commands and alerts --------------------------------------------------------------------
 
 ---@class KillOptions: EditOptions
----@field restart? number        it starts again after so many seconds
----@field records? "kept"|"lost" records written but not yet confirmed as durable ("lost")
+---@field restart? number        seconds until batond starts again; the default is never
+---@field records? "kept"|"lost" fate of journal records not yet confirmed as durable; the default is "lost"
 
---- Killed at once. Among peers the node comes first: kill_daemon("server01", { restart = 2 }).
+--- Kills batond at once; in peer mode, name its node first: `kill_daemon("server01", { restart = 2 })`.
 ---@param node? string|KillOptions
 ---@param options? KillOptions
 ---@return ScenarioAction
 function kill_daemon(node, options) end
 
----@param node? string  among peers
+--- Starts batond after `kill_daemon`.
+---@param node? string  the node in peer mode, or one of two controllers
 ---@return ScenarioAction
 function start_daemon(node) end
 
---- How the configuration is edited before a reload or a kill.
+--- An edit of the configuration, applied before a reload or a kill.
 ---@class EditOptions
----@field edit? "commands"|"names"  all resources but the addresses get other commands, or other names too
----@field set? table<string, string|number|boolean>  settings of the policy
+---@field edit? "commands"|"names"  gives all resources except addresses new commands, or new names too
+---@field set? table<string, string|number|boolean>  new values of policy settings
 
---- All daemons reload, or the one that is named first: reload("server01", { edit = "commands" }).
+--- Reloads the configuration in all daemons, or in the one named first: `reload("server01", { edit = "names" })`.
 ---@param node? string|EditOptions
 ---@param options? EditOptions
 ---@return ScenarioAction
 function reload(node, options) end
 
---- A second group with the same policy runs on this node; or an action concerns only that group.
+--- Starts a second group with the same policy on a node, or applies an action to that group only.
 ---@param what string|ScenarioAction
 ---@return ScenarioAction
 function second_group(what) end
 
---- As `baton failover`.
+--- Runs `baton failover`.
 ---@param options? { to?: string, force?: boolean, reason?: string, at?: string }
 ---@return ScenarioAction
 function failover(options) end
 
---- As `baton failback`.
----@param options? { at?: string }
+--- Runs `baton failback`.
+---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
 function failback(options) end
 
---- As `baton drill`: there and back.
+--- Runs `baton drill`. That command moves the group to another node and back.
 ---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
 function drill(options) end
 
---- As `baton drill --fence --yes`: the active node is fenced, and gets the service back.
+--- Runs `baton drill --fence --yes`. That command fences the active node and then moves the group back to it.
 ---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
 function fence_drill(options) end
 
+--- Runs `baton pause`.
 ---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
 function pause(options) end
 
----@param options? { at?: string }
+--- Runs `baton resume`.
+---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
 function resume(options) end
 
---- As `baton confirm-stopped`.
+--- Runs `baton confirm-stopped` for a node.
 ---@param node string
 ---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
 function confirm_stopped(node, options) end
 
---- As `baton maintenance`: somebody works on that server. `ends`: as `--until`, a time of the scenario.
+--- Runs `baton maintenance` for a node; the option `ends` is `--until`, as a time of the scenario.
 ---@param node string
 ---@param options? { reason?: string, ends?: number, at?: string }
 ---@return ScenarioAction
 function maintenance(node, options) end
 
---- As `baton maintenance --end`.
+--- Runs `baton maintenance --end` for a node.
 ---@param node string
 ---@param options? { reason?: string, at?: string }
 ---@return ScenarioAction
-function maintenance_over(node, options) end
+function end_maintenance(node, options) end
 
 alert = {}
 
---- A monitoring system outside says that a node is down; without one, that the service is.
---- `name`: which of its alarms; `since`: the time at which it began.
+--- Sends a monitoring system's alarm that a node is down or, without a node, that the service is down.
 ---@param node? string|{ name?: string, text?: string, since?: number, at?: string }
----@param options? { name?: string, text?: string, since?: number, at?: string }
+---@param options? { name?: string, text?: string, since?: number, at?: string }  `since`: when the alarm began
 ---@return ScenarioAction
 function alert.down(node, options) end
 
---- A monitoring system outside says that all is clear.
+--- Sends a monitoring system's all-clear for a node or, without a node, for the service.
 ---@param node? string|{ name?: string, text?: string, since?: number, at?: string }
 ---@param options? { name?: string, text?: string, since?: number, at?: string }
 ---@return ScenarioAction
 function alert.clear(node, options) end
 
--- ---- What must hold -----------------------------------------------------------------------------------------
+-- ---- Expectations -----------------------------------------------------------------------------------------
 
 expect = {}
 
+--- Expects a node to be in the state Active.
 ---@param node string
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.active(node, when) end
 
+--- Expects a node to be in the state Standby.
 ---@param node string
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.standby(node, when) end
 
+--- Expects a node to be in the state Degraded.
 ---@param node string
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.degraded(node, when) end
 
+--- Expects a node to be in the state FailingOver.
 ---@param node string
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.failing_over(node, when) end
 
+--- Expects a node to be in the state FailingBack.
 ---@param node string
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.failing_back(node, when) end
 
---- The node owns the group; or "nobody".
+--- Expects a node, or "nobody", to own the group.
 ---@param node string
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.owner(node, when) end
 
---- The node really serves, and no other does; or "nobody".
+--- Expects that exactly this node, or "nobody", really runs the service.
 ---@param node string
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.serves(node, when) end
 
----@param kind "split-brain"|"unconfirmed"|"moves"|"policy"|"journal"|"frozen"|"epoch"|"ask"|"none"|"any"
+--- Expects the group to be blocked for this reason.
+---@param kind "split-brain"|"unconfirmed"|"policy"|"journal"|"frozen"|"epoch"|"ask"|"none"|"any"
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.blocked(kind, when) end
 
---- No outage of the client was longer than this.
+--- Expects that no single outage of the client lasts longer than `at_most` seconds.
 ---@param bound { at_most: number, from?: number, to?: number }
----@return Part
+---@return ScenarioItem
 function expect.outage(bound) end
 
---- The number of moves to another node.
+--- Expects a number of moves of the group to another node.
 ---@param count { exactly?: integer, at_most?: integer, at_least?: integer }
----@return Part
+---@return ScenarioItem
 function expect.moves(count) end
 
+--- Expects that an event never happens.
 ---@param what "two nodes serve"|"nobody serves"|"a move"|"a failover"|"a failback"|"a failed move"|"a fence"|"a block"|"a command"
----@return Part
+---@return ScenarioItem
 function expect.never(what) end
 
---- The text appears in a line of the timeline; several texts must appear in this order.
+--- Expects a text in an entry of the timeline, or several texts in this order.
 ---@param text string|string[]
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.logged(text, when) end
 
+--- Expects that no entry of the timeline contains a text.
 ---@param text string
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.not_logged(text, when) end
 
---- That row of the decision table applies at some time.
+--- Expects a row of the decision table (`baton fsm --decisions`) to apply at some time.
 ---@param number integer
 ---@param when? When
----@return Part
+---@return ScenarioItem
 function expect.row(number, when) end

@@ -1,4 +1,4 @@
-# Figures, not verdicts: run by tools/bench, never by the tests.
+# Benchmark programs. They are run by tools/bench, never by the tests.
 add_executable(bench_sim bench_sim.c)
 target_link_libraries(bench_sim PRIVATE baton_check)
 add_executable(bench_core bench_core.c)

@@ -1,5 +1,5 @@
--- The policy of `tools/bench failover`: a service that runs on both nodes all the time, and an
--- address that moves. As quick and as patient as what it is measured beside.
+-- The policy of `tools/bench failover`: the service always runs on both nodes, and only an address moves. The probe
+-- intervals match those of keepalived in the comparison.
 
 local address  = require "address"
 local guards   = require "guards"

@@ -1,10 +1,10 @@
-/* Whom thousands of probes ask, on every loopback address of its network namespace:
+/* A server for thousands of probes, on every loopback address of its network namespace:
  *
  *   bench_answer PORT EVERY_MS      SMTP on PORT, HTTP on PORT + 1, until SIGTERM
  *
- * Then it says how many connections came since the last SIGUSR1, and how late: each address and
- * port is asked each EVERY_MS, so one that comes more than that after the one before is late by the
- * difference: CONNECTIONS MEDIAN P99 MOST, in milliseconds. */
+ * At exit it prints "CONNECTIONS MEDIAN P99 MAX": the number of connections since the last SIGUSR1,
+ * and their delays in ms. Each address and port should be probed every EVERY_MS; the delay is the
+ * time by which the gap between two connections exceeds that. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -20,8 +20,8 @@
 #include <unistd.h>
 
 #define EVENTS   256
-#define PLACES   (1u << 18) /* of addresses and ports, a power of two */
-#define LATE_MAX 10000      /* of a histogram in tenths of a millisecond */
+#define PLACES   (1u << 18) /* hash table slots; a power of two */
+#define LATE_MAX 10000      /* histogram buckets of 0.1 ms */
 
 static struct place {
     uint64_t key; /* 0: free */
@@ -29,7 +29,7 @@ static struct place {
 } places[PLACES];
 static double latest;
 static long late[LATE_MAX + 1], n_late, n_connections;
-static volatile sig_atomic_t over, anew;
+static volatile sig_atomic_t stopping, reset_requested;
 
 static double now_ms(void)
 {
@@ -42,21 +42,21 @@ static double now_ms(void)
 static void on_signal(int signal_number)
 {
     if (signal_number == SIGTERM) {
-        over = 1;
+        stopping = 1;
     } else {
-        anew = 1;
+        reset_requested = 1;
     }
 }
 
-static void begin_anew(void)
+static void reset_statistics(void)
 {
-    anew = 0;
+    reset_requested = 0;
     n_connections = n_late = 0;
     latest = 0;
     memset(late, 0, sizeof late);
 }
 
-static void note(int fd, double every_ms)
+static void record_connection(int fd, double every_ms)
 {
     struct sockaddr_in at = {0};
     socklen_t len = sizeof at;
@@ -96,16 +96,16 @@ static int listen_on(int port)
     return fd;
 }
 
-static void say(int fd, const char *text)
+static void send_text(int fd, const char *text)
 {
     (void)!write(fd, text, strlen(text));
 }
 
-/* True where the connection goes on. Commands may come several at once (RFC 2920), as Postfix, Exim
- * and Exchange allow. */
-static bool answer(int fd)
+/* Reads and answers a request. Returns true if the connection stays open. SMTP commands may be
+ * pipelined (RFC 2920), as Postfix, Exim and Exchange allow. */
+static bool handle_request(int fd)
 {
-    char line[1024], said[1024] = "", *rest;
+    char line[1024], response[1024] = "", *rest;
     ssize_t len = read(fd, line, sizeof line - 1);
     bool quits = false;
     int used = 0;
@@ -115,19 +115,19 @@ static bool answer(int fd)
     }
     line[len] = '\0';
     if (strstr(line, "HTTP/1.") != NULL) {
-        say(fd, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok");
+        send_text(fd, "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok");
         return false;
     }
     for (char *at = strtok_r(line, "\r\n", &rest); at != NULL && used < 900;
          at = strtok_r(NULL, "\r\n", &rest)) {
         quits = strncasecmp(at, "QUIT", 4) == 0;
         used += snprintf(
-            said + used, sizeof said - (size_t)used, "%s\r\n",
+            response + used, sizeof response - (size_t)used, "%s\r\n",
             quits                             ? "221 bye"
             : strncasecmp(at, "EHLO", 4) == 0 ? "250-server\r\n250 PIPELINING"
                                               : "250 ok");
     }
-    say(fd, said);
+    send_text(fd, response);
     return !quits;
 }
 
@@ -143,16 +143,16 @@ static void accept_all(int poll_fd, int listener, bool greets, double every_ms)
         if (fd < 0) {
             return;
         }
-        note(fd, every_ms);
+        record_connection(fd, every_ms);
         if (greets) {
-            say(fd, "220 server ESMTP\r\n");
+            send_text(fd, "220 server ESMTP\r\n");
         }
         event.data.fd = fd;
         epoll_ctl(poll_fd, EPOLL_CTL_ADD, fd, &event);
     }
 }
 
-static double late_at(double share)
+static double delay_percentile(double share)
 {
     long sum = 0;
     int i;
@@ -181,21 +181,23 @@ int main(int argc, char **argv)
         event.data.fd = listener[i] = listen_on(port + i);
         epoll_ctl(poll_fd, EPOLL_CTL_ADD, listener[i], &event);
     }
-    while (!over) {
+    while (!stopping) {
         n = epoll_wait(poll_fd, events, EVENTS, 1000);
-        if (anew) {
-            begin_anew();
+        if (reset_requested) {
+            reset_statistics();
         }
         for (i = 0; i < n; i++) {
             int fd = events[i].data.fd;
 
             if (fd == listener[0] || fd == listener[1]) {
                 accept_all(poll_fd, fd, fd == listener[0], every_ms);
-            } else if (!answer(fd)) {
+            } else if (!handle_request(fd)) {
                 close(fd);
             }
         }
     }
-    printf("%ld %.1f %.1f %.0f\n", n_connections, late_at(0.5), late_at(0.99), latest);
+    printf(
+        "%ld %.1f %.1f %.0f\n", n_connections, delay_percentile(0.5), delay_percentile(0.99),
+        latest);
     return 0;
 }

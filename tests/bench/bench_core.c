@@ -1,9 +1,9 @@
-/* Figures of the core, for tools/bench: each is a line "NAME VALUE...".
+/* Microbenchmarks of the core for tools/bench. Each result is a line "NAME VALUE...".
  *
- *   bench_core CONFIG step          an observation taken by the group; a look at the machine's
- * table bench_core CONFIG policy        all verdicts and guards of one group, afresh bench_core
- * CONFIG journal DIR   records beside observations, and the disk's own sync
- */
+ *   bench_core CONFIG step          a probe result in group_process_event, and a lookup in
+ * fsm_find_transition bench_core CONFIG policy        all health functions and guards of a group,
+ * uncached bench_core CONFIG journal DIR   journal records with and without observations, and
+ * fdatasync */
 #include "check/simulation.h"
 #include "live/journal/journal.h"
 
@@ -21,8 +21,8 @@
 #define OBSERVED  100000
 #define SERVED_MS 60000
 
-static struct simulation *stage;
-static struct scenario scenario; /* large */
+static struct simulation *simulation;
+static struct scenario scenario; /* too large for the stack */
 
 static double now_s(clockid_t clock)
 {
@@ -38,24 +38,24 @@ static void die(const char *what, const struct baton_error *error)
     exit(1);
 }
 
-static int compare(const void *a, const void *b)
+static int compare_doubles(const void *a, const void *b)
 {
     double x = *(const double *)a, y = *(const double *)b;
 
     return (x > y) - (x < y);
 }
 
-/* NAME MEDIAN P99 MOST, in microseconds. */
+/* Prints "NAME MEDIAN P99 MAX", in microseconds. */
 static void print_spread(const char *name, double *took_s, int count)
 {
-    qsort(took_s, (size_t)count, sizeof took_s[0], compare);
+    qsort(took_s, (size_t)count, sizeof took_s[0], compare_doubles);
     printf(
         "%s %.2f %.2f %.2f\n", name, took_s[count / 2] * 1e6, took_s[count * 99 / 100] * 1e6,
         took_s[count - 1] * 1e6);
 }
 
-/* A group of the shipped policy after a minute: server01 serves, server02 stands by. */
-static struct run *settled(void)
+/* Returns a simulation after its first minute: server01 is active, and server02 is a standby. */
+static struct run *start_settled_run(void)
 {
     struct run_setup setup = {.scenario = &scenario, .seed = 1, .quiet = true};
     struct baton_error error;
@@ -66,7 +66,7 @@ static struct run *settled(void)
     scenario.name = (char *)(uintptr_t)"a bench";
     scenario.serves[0] = true;
     scenario.end_ms = 2 * SERVED_MS;
-    simulation_setup(stage, &setup);
+    simulation_fill_run_setup(simulation, &setup);
     if (run_new(&setup, &run, &error) != BATON_OK) {
         die("run_new", &error);
     }
@@ -78,10 +78,11 @@ static struct run *settled(void)
     return run;
 }
 
-static void step(void)
+static void bench_step(void)
 {
-    struct run *run = settled();
-    struct group *group = (struct group *)(uintptr_t)controller_group(run_controller(run));
+    struct run *run = start_settled_run();
+    struct group *group =
+        (struct group *)(uintptr_t)controller_group(run_find_first_live_controller(run));
     struct group_event event = {.kind = GROUP_EV_OBSERVED, .now_ms = SERVED_MS};
     static struct group_effects effects;
     const struct fsm_row *row;
@@ -93,22 +94,23 @@ static void step(void)
     began = now_s(CLOCK_PROCESS_CPUTIME_ID);
     for (i = 0; i < STEPS; i++) {
         effects.count = 0;
-        group_step(group, &event, &effects, NULL);
+        group_process_event(group, &event, &effects, NULL);
     }
     printf("step_ns %.0f\n", (now_s(CLOCK_PROCESS_CPUTIME_ID) - began) / STEPS * 1e9);
     began = now_s(CLOCK_PROCESS_CPUTIME_ID);
     for (i = 0; i < STEPS; i++) {
-        fsm_step(FSM_STANDBY, FSM_PROMOTE, FSM_IDLE | FSM_OWNER_GONE, &row, NULL);
+        fsm_find_transition(FSM_STANDBY, FSM_PROMOTE, FSM_IDLE | FSM_OWNER_GONE, &row, NULL);
     }
     printf("fsm_ns %.0f\n", (now_s(CLOCK_PROCESS_CPUTIME_ID) - began) / STEPS * 1e9);
     run_free(run);
 }
 
-static void policy(void)
+static void bench_policy(void)
 {
-    struct run *run = settled();
-    const struct group *group = controller_group(run_controller(run));
-    struct policy *host = (struct policy *)(uintptr_t)controller_policy(run_controller(run));
+    struct run *run = start_settled_run();
+    const struct group *group = controller_group(run_find_first_live_controller(run));
+    struct policy *host =
+        (struct policy *)(uintptr_t)controller_policy(run_find_first_live_controller(run));
     int n_transitions = policy_table(host)->n_transitions, i, node, t;
     static double took[ROUNDS];
     struct policy_verdict verdict;
@@ -116,23 +118,23 @@ static void policy(void)
     double began, median;
 
     for (i = 0; i < ROUNDS; i++) {
-        policy_bind(host, group); /* it remembers nothing of the round before */
+        policy_bind_group(host, group); /* clears the cached results */
         began = now_s(CLOCK_MONOTONIC);
-        policy_round(host, true);
+        policy_begin_or_end_cpu_batch(host, true);
         for (node = 0; node < group->n_nodes; node++) {
-            if (policy_health(host, node, &verdict, &error) != BATON_OK) {
-                die("policy_health", &error);
+            if (policy_evaluate_health(host, node, &verdict, &error) != BATON_OK) {
+                die("policy_evaluate_health", &error);
             }
             for (t = 0; t < n_transitions; t++) {
-                policy_guard(host, t, node, &verdict, &error);
+                policy_evaluate_guard(host, t, node, &verdict, &error);
             }
         }
-        policy_round(host, false);
+        policy_begin_or_end_cpu_batch(host, false);
         took[i] = now_s(CLOCK_MONOTONIC) - began;
     }
     print_spread("policy_us", took, ROUNDS);
     median = took[ROUNDS / 2];
-    for (i = 0; i < ROUNDS; i++) { /* what the machine itself takes */
+    for (i = 0; i < ROUNDS; i++) { /* measures the machine's own jitter */
         began = now_s(CLOCK_MONOTONIC);
         do {
             took[i] = now_s(CLOCK_MONOTONIC) - began;
@@ -156,7 +158,7 @@ static void on_written(void *arg, int64_t seq, const struct baton_error *failed)
     written++;
 }
 
-static void sync_of_disk(const char *directory)
+static void bench_fdatasync(const char *directory)
 {
     static const char page[4096];
     double took[MOVES], began;
@@ -178,8 +180,8 @@ static void sync_of_disk(const char *directory)
     print_spread("sync_us", took, MOVES);
 }
 
-/* One after another, each waited for; `beside`: observations given between two. */
-static void records(
+/* Times records one after another. `beside` is the number of observations between two records. */
+static void bench_records(
     struct journal *journal, struct event_base *base, const struct group *group, const char *name,
     int beside)
 {
@@ -189,12 +191,13 @@ static void records(
 
     for (i = 0; i < MOVES; i++) {
         for (k = 0; k < beside; k++) {
-            journal_observe(journal, "mail", "server01", "smtp", GROUP_OK, 500, "220 hello", i, i);
+            journal_queue_probe_result(
+                journal, "mail", "server01", "smtp", GROUP_OK, 500, "220 hello", i, i);
         }
         record.seq = i + 1;
         written = 0;
         began = now_s(CLOCK_MONOTONIC);
-        journal_record(journal, "mail", group, &record, 1, i, i, on_written, NULL);
+        journal_queue_record_write(journal, "mail", group, &record, 1, i, i, on_written, NULL);
         while (written == 0) {
             event_base_loop(base, EVLOOP_ONCE);
         }
@@ -206,21 +209,21 @@ static void records(
     }
 }
 
-static void journal(const char *directory)
+static void bench_journal(const char *directory)
 {
     struct event_base *base = event_base_new();
     struct journal_setup setup = {.directory = directory, .base = base, .keep_ms = 86400000};
-    struct run *run = settled();
-    const struct group *group = controller_group(run_controller(run));
+    struct run *run = start_settled_run();
+    const struct group *group = controller_group(run_find_first_live_controller(run));
     struct baton_error error;
     struct journal *open_one;
 
-    sync_of_disk(directory);
+    bench_fdatasync(directory);
     if (journal_open(&setup, &open_one, &error) != BATON_OK) {
         die("journal_open", &error);
     }
-    records(open_one, base, group, "record_us", 0);
-    records(open_one, base, group, "record_beside_us", OBSERVED / MOVES);
+    bench_records(open_one, base, group, "record_us", 0);
+    bench_records(open_one, base, group, "record_beside_us", OBSERVED / MOVES);
     journal_close(open_one);
     event_base_free(base);
     run_free(run);
@@ -235,19 +238,19 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: bench_core CONFIG step|policy|journal [DIRECTORY]\n");
         return 2;
     }
-    if (simulation_open(argv[1], NULL, NULL, &stage, &error) != BATON_OK) {
-        die("stage_open", &error);
+    if (simulation_load_from_config(argv[1], NULL, NULL, &simulation, &error) != BATON_OK) {
+        die("simulation_load_from_config", &error);
     }
     if (strcmp(what, "step") == 0) {
-        step();
+        bench_step();
     } else if (strcmp(what, "policy") == 0) {
-        policy();
+        bench_policy();
     } else if (strcmp(what, "journal") == 0) {
-        journal(argv[3]);
+        bench_journal(argv[3]);
     } else {
-        fprintf(stderr, "bench_core: no bench is called %s\n", what);
+        fprintf(stderr, "bench_core: unknown benchmark %s\n", what);
         return 2;
     }
-    simulation_close(stage);
+    simulation_free(simulation);
     return 0;
 }

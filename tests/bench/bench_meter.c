@@ -1,13 +1,12 @@
-/* A service that says who it is, and a client that asks it all the time.
+/* A service that sends its name, and a client that measures outages by connecting continuously.
  *
- *   bench_meter serve NAME PORT        each connection gets "220 NAME", and stays until the client
- *                                      ends it, as those of a mail server do
- *   bench_meter watch HOST PORT MS     a new connection each MS milliseconds; a line for each
- *                                      answer: when it came (milliseconds of CLOCK_MONOTONIC),
- *                                      and the name in it
+ *   bench_meter serve NAME PORT        sends "220 NAME" on each connection, and keeps it open
+ *                                      until the client closes it, as a mail server does
+ *   bench_meter watch HOST PORT MS     connects every MS milliseconds, and prints a line for each
+ *                                      response: its CLOCK_MONOTONIC time in ms, and the name
  *
- * One thread, nothing waits for anything: a connection that is not answered in a second is
- * given up, and the others are not held up by it. */
+ * Both are single-threaded and non-blocking. A connection without a response is closed after a
+ * second, and does not delay the others. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -20,8 +19,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ASKED_MAX 1024
-#define PATIENCE  1000.0 /* milliseconds */
+#define CONNECTIONS_MAX 1024
+#define TIMEOUT_MS      1000.0
 
 static double now_ms(void)
 {
@@ -37,29 +36,29 @@ static int fail(const char *what)
     return 1;
 }
 
-static struct pollfd asked[ASKED_MAX];
-static double began[ASKED_MAX];
-static int n_asked;
+static struct pollfd connections[CONNECTIONS_MAX];
+static double began[CONNECTIONS_MAX];
+static int n_connections;
 
-/* With a reset, or so many connections would use up all ports for a minute. */
-static void drop(int i)
+/* Closes a connection with a TCP reset, since TIME_WAIT would use up all local ports. */
+static void close_connection(int i)
 {
     struct linger none = {1, 0};
 
-    setsockopt(asked[i].fd, SOL_SOCKET, SO_LINGER, &none, sizeof none);
-    close(asked[i].fd);
-    n_asked--;
-    asked[i] = asked[n_asked];
-    began[i] = began[n_asked];
+    setsockopt(connections[i].fd, SOL_SOCKET, SO_LINGER, &none, sizeof none);
+    close(connections[i].fd);
+    n_connections--;
+    connections[i] = connections[n_connections];
+    began[i] = began[n_connections];
 }
 
-static bool keep(int fd, double now)
+static bool add_connection(int fd, double now)
 {
-    if (n_asked == ASKED_MAX) {
+    if (n_connections == CONNECTIONS_MAX) {
         return false;
     }
-    asked[n_asked] = (struct pollfd){.fd = fd, .events = POLLIN};
-    began[n_asked++] = now;
+    connections[n_connections] = (struct pollfd){.fd = fd, .events = POLLIN};
+    began[n_connections++] = now;
     return true;
 }
 
@@ -74,47 +73,47 @@ static int serve(const char *name, int port)
         bind(listener, (struct sockaddr *)&at, sizeof at) != 0 || listen(listener, 1024) != 0) {
         return fail("can't listen");
     }
-    asked[0] = (struct pollfd){.fd = listener, .events = POLLIN};
-    n_asked = 1;
+    connections[0] = (struct pollfd){.fd = listener, .events = POLLIN};
+    n_connections = 1;
     for (;;) {
         int i;
 
-        if (poll(asked, (nfds_t)n_asked, -1) < 0 && errno != EINTR) {
+        if (poll(connections, (nfds_t)n_connections, -1) < 0 && errno != EINTR) {
             return fail("can't wait");
         }
-        for (i = n_asked - 1; i > 0; i--) {
-            if (asked[i].revents != 0 && read(asked[i].fd, line + len, 1) <= 0) {
-                drop(i);
+        for (i = n_connections - 1; i > 0; i--) {
+            if (connections[i].revents != 0 && read(connections[i].fd, line + len, 1) <= 0) {
+                close_connection(i);
             }
         }
-        if ((asked[0].revents & POLLIN) != 0) {
+        if ((connections[0].revents & POLLIN) != 0) {
             struct sockaddr_in from;
             socklen_t from_len = sizeof from;
             int fd = accept4(listener, (struct sockaddr *)&from, &from_len, SOCK_CLOEXEC);
 
-            if (fd >= 0 && (write(fd, line, (size_t)len) != len || !keep(fd, 0))) {
+            if (fd >= 0 && (write(fd, line, (size_t)len) != len || !add_connection(fd, 0))) {
                 close(fd);
             }
         }
     }
 }
 
-static void ask(const struct sockaddr_in *host, double now)
+static void open_connection(const struct sockaddr_in *host, double now)
 {
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
     if (fd >= 0 &&
         ((connect(fd, (const struct sockaddr *)host, sizeof *host) != 0 && errno != EINPROGRESS) ||
-         !keep(fd, now))) {
+         !add_connection(fd, now))) {
         close(fd);
     }
 }
 
-/* An answer, or an end without one. */
-static void hear(int i)
+/* Prints the server's greeting, if there is one, and closes the connection. */
+static void read_greeting(int i)
 {
     char line[128];
-    ssize_t len = read(asked[i].fd, line, sizeof line - 1);
+    ssize_t len = read(connections[i].fd, line, sizeof line - 1);
 
     if (len > 4) {
         line[len] = '\0';
@@ -122,7 +121,7 @@ static void hear(int i)
         printf("%.3f %s\n", now_ms(), line + 4);
         fflush(stdout);
     }
-    drop(i);
+    close_connection(i);
 }
 
 static int watch(const char *name, int port, double every)
@@ -131,7 +130,7 @@ static int watch(const char *name, int port, double every)
     double next = now_ms();
 
     if (inet_pton(AF_INET, name, &host.sin_addr) != 1) {
-        fprintf(stderr, "bench_meter: %s is no address\n", name);
+        fprintf(stderr, "bench_meter: %s is not an IP address\n", name);
         return 2;
     }
     for (;;) {
@@ -139,19 +138,19 @@ static int watch(const char *name, int port, double every)
         struct timespec wait = {0, (long)(rest * 1e6)};
         int i;
 
-        ppoll(asked, (nfds_t)n_asked, &wait, NULL);
-        for (i = n_asked - 1; i >= 0; i--) {
-            if (asked[i].revents != 0) {
-                hear(i);
-            } else if (now - began[i] > PATIENCE) {
-                drop(i);
+        ppoll(connections, (nfds_t)n_connections, &wait, NULL);
+        for (i = n_connections - 1; i >= 0; i--) {
+            if (connections[i].revents != 0) {
+                read_greeting(i);
+            } else if (now - began[i] > TIMEOUT_MS) {
+                close_connection(i);
             }
         }
         now = now_ms();
         if (now >= next) {
-            ask(&host, now);
+            open_connection(&host, now);
             next += every;
-            next = next < now ? now : next; /* what was missed is not made up for */
+            next = next < now ? now : next; /* missed intervals are skipped */
         }
     }
 }

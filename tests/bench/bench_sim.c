@@ -1,11 +1,10 @@
-/* Figures of the simulator, for tools/bench: each is a line "NAME VALUE". What is measured is
- * the processor's time of this process, so what else the machine does is nothing to it.
+/* Benchmarks of the simulator for tools/bench. Each result is a line "NAME VALUE". Times are this
+ * process's CPU time, so other load on the machine does not affect them.
  *
- *   bench_sim CONFIG day         a day of probes each second
- *   bench_sim CONFIG year DAYS   memory over so many days, probes once a minute
- *   bench_sim CONFIG runs N      two minutes in which nothing happens, N times
- *   bench_sim CONFIG failure N   the owner dies, N times
- */
+ *   bench_sim CONFIG day         a day with probes every second
+ *   bench_sim CONFIG year DAYS   memory use over DAYS days, with probes once a minute
+ *   bench_sim CONFIG runs N      two idle minutes, N times
+ *   bench_sim CONFIG failure N   the active node dies, N times */
 #include "base/memory.h"
 #include "check/simulation.h"
 
@@ -19,10 +18,10 @@
 #define DAY_MS    (24 * 3600 * INT64_C(1000))
 #define REGION    ((size_t)64 << 20)
 #define CRASH_MS  30000
-#define SERVES_MS 300000 /* at the latest */
+#define SERVES_MS 300000 /* deadline of the takeover */
 
-static struct simulation *stage;
-static struct scenario scenario; /* large */
+static struct simulation *simulation;
+static struct scenario scenario; /* too large for the stack */
 
 static double now_s(void)
 {
@@ -38,7 +37,7 @@ static void die(const char *what, const struct baton_error *error)
     exit(1);
 }
 
-static void set(const char *name, const char *value)
+static void add_setting(const char *name, const char *value)
 {
     scenario.set_name[scenario.n_sets] = strdup(name);
     scenario.set_value[scenario.n_sets] = strdup(value);
@@ -53,20 +52,20 @@ static void make_scenario(int64_t end_ms)
     scenario.end_ms = end_ms;
 }
 
-static struct run *begin(void)
+static struct run *start_run(void)
 {
     struct run_setup setup = {.scenario = &scenario, .seed = 1, .quiet = true};
     struct baton_error error;
     struct run *run;
 
-    simulation_setup(stage, &setup);
+    simulation_fill_run_setup(simulation, &setup);
     if (run_new(&setup, &run, &error) != BATON_OK) {
         die("run_new", &error);
     }
     return run;
 }
 
-static void play(struct run *run, int64_t until_ms)
+static void run_until(struct run *run, int64_t until_ms)
 {
     struct baton_error error;
     bool more = true;
@@ -92,46 +91,46 @@ static long resident_kib(void)
     return pages * (sysconf(_SC_PAGESIZE) / 1024);
 }
 
-static void day(void)
+static void bench_day(void)
 {
-    struct run_figures figures;
+    struct run_statistics statistics;
     struct run *run;
     double began;
 
     make_scenario(DAY_MS);
-    set("every", "1");
-    run = begin();
+    add_setting("every", "1");
+    run = start_run();
     began = now_s();
-    play(run, DAY_MS);
+    run_until(run, DAY_MS);
     printf("day_seconds %.3f\n", now_s() - began);
-    figures = run_figures(run);
-    printf("day_probes %" PRId64 "\n", figures.probes);
-    printf("day_requests %" PRId64 "\n", figures.requests);
-    printf("day_events %" PRId64 "\n", figures.events);
+    statistics = run_statistics(run);
+    printf("day_probes %" PRId64 "\n", statistics.probes);
+    printf("day_requests %" PRId64 "\n", statistics.requests);
+    printf("day_events %" PRId64 "\n", statistics.events);
     run_free(run);
 }
 
-static void year(int days)
+static void bench_year(int days)
 {
-    struct run_figures figures;
+    struct run_statistics statistics;
     struct run *run;
 
     make_scenario(days * DAY_MS);
-    set("every", "60");
-    set("share_every", "60");
-    run = begin();
-    play(run, DAY_MS);
+    add_setting("every", "60");
+    add_setting("share_every", "60");
+    run = start_run();
+    run_until(run, DAY_MS);
     printf("year_first_day_kib %ld\n", resident_kib());
-    play(run, days * DAY_MS);
+    run_until(run, days * DAY_MS);
     printf("year_last_day_kib %ld\n", resident_kib());
-    figures = run_figures(run);
-    printf("year_probes %" PRId64 "\n", figures.probes);
+    statistics = run_statistics(run);
+    printf("year_probes %" PRId64 "\n", statistics.probes);
     run_free(run);
 }
 
-/* As `baton simulate` does it, and as the explorer does: loaded once, then again and again
- * from a copy of the memory. */
-static void runs(int count)
+/* Measures runs per second in two ways: loading the policy each time, as `baton simulate` does, and
+ * restoring a memory snapshot, as the explorer does. */
+static void bench_runs(int count)
 {
     char *region = aligned_alloc(4096, REGION), *copy;
     size_t used;
@@ -142,57 +141,59 @@ static void runs(int count)
     make_scenario(120000);
     began = now_s();
     for (i = 0; i < count; i++) {
-        run = begin();
-        play(run, 120000);
+        run = start_run();
+        run_until(run, 120000);
         run_free(run);
     }
     printf("runs_loaded_a_second %.0f\n", count / (now_s() - began));
     if (region == NULL) {
         return;
     }
-    memory_use(region, REGION);
-    run = begin();
-    used = memory_used(region);
+    memory_select_arena(region, REGION);
+    run = start_run();
+    used = memory_region_used_bytes(region);
     copy = malloc(used);
     memcpy(copy, region, used);
     began = now_s();
     for (i = 0; i < count; i++) {
         memcpy(region, copy, used);
-        play(run, 120000);
+        run_until(run, 120000);
     }
     printf("runs_copied_a_second %.0f\n", count / (now_s() - began));
     printf("runs_kib %zu\n", used / 1024);
-    printf("runs_events %" PRId64 "\n", run_figures(run).events);
+    printf("runs_events %" PRId64 "\n", run_statistics(run).events);
     printf(
-        "runs_entries %" PRId64 "\n", policy_usage(controller_policy(run_controller(run))).entries);
+        "runs_entries %" PRId64 "\n",
+        policy_usage(controller_policy(run_find_first_live_controller(run))).entries);
     run_free(run);
-    memory_use(NULL, 0);
+    memory_select_arena(NULL, 0);
     free(copy);
     free(region);
 }
 
-static void failure(int count)
+static void bench_failure(int count)
 {
     double spent = 0;
     int64_t took_ms = 0;
     int i;
 
     make_scenario(SERVES_MS);
-    set("fence", "hook");
+    add_setting("fence", "hook");
     for (i = 0; i < count; i++) {
         struct scenario_action crash = {
             .kind = SCENARIO_FAULT, .fault = {.kind = SIM_CRASH, .place = SIM_NODE}};
-        struct run *run = begin();
+        struct run *run = start_run();
         struct baton_error error;
         bool more = true;
         double began;
 
-        play(run, CRASH_MS);
+        run_until(run, CRASH_MS);
         began = now_s();
-        if (run_do(run, &crash, &error) != BATON_OK) {
-            die("run_do", &error);
+        if (run_inject_action(run, &crash, &error) != BATON_OK) {
+            die("run_inject_action", &error);
         }
-        while (more && controller_group(run_controller(run))->node[1].state != FSM_ACTIVE) {
+        while (more &&
+               controller_group(run_find_first_live_controller(run))->node[1].state != FSM_ACTIVE) {
             if (run_step(run, SERVES_MS, &more, &error) != BATON_OK) {
                 die("run_step", &error);
             }
@@ -219,19 +220,19 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: bench_sim CONFIG day|year|runs|failure [N]\n");
         return 2;
     }
-    if (simulation_open(argv[1], NULL, NULL, &stage, &error) != BATON_OK) {
-        die("stage_open", &error);
+    if (simulation_load_from_config(argv[1], NULL, NULL, &simulation, &error) != BATON_OK) {
+        die("simulation_load_from_config", &error);
     }
     if (strcmp(what, "day") == 0) {
-        day();
+        bench_day();
     } else if (strcmp(what, "year") == 0) {
-        year(count);
+        bench_year(count);
     } else if (strcmp(what, "runs") == 0) {
-        runs(count);
+        bench_runs(count);
     } else if (strcmp(what, "failure") == 0) {
-        failure(count);
+        bench_failure(count);
     } else {
-        fprintf(stderr, "bench_sim: no bench is called %s\n", what);
+        fprintf(stderr, "bench_sim: unknown benchmark %s\n", what);
         return 2;
     }
     return 0;

@@ -1,4 +1,4 @@
--- A service that always serves, with a port that opens and closes: its group changes as often.
+-- A service that always runs, with a probe of a port that opens and closes, so that the group's status keeps changing.
 local service = require("resource").new {
     kind = "test", name = "service", start = function() end, stop = function() end,
     status = function() return "running" end,

@@ -1,6 +1,5 @@
-// Listens to the events of a running batond, many times at once, and opens and closes a port that its
-// groups look at each second. Prints how many events came in a stream, on the average, and then waits
-// to be ended.
+// Opens many event streams to a running batond, and every second opens or closes a port that its groups probe. On
+// SIGTERM it prints the number of streams, and the average number of events per stream since SIGUSR1.
 //
 //   TOKEN=… node control.mjs API_PORT PORT STREAMS
 import https from "node:https";

@@ -1,6 +1,5 @@
-// How soon the web page of a running batond is seen, in a real browser with nothing in its cache:
-// prints the ms until its first paint and until it says how the services are (medians), the bytes that
-// were sent for the page itself, and its files.
+// Loads the web page of a running batond in a real browser with an empty cache. Prints the median ms until the first
+// paint and until the services' state is shown, and the page's size in bytes and files.
 //
 //   TOKEN=… node page.mjs ADDRESS CHROMIUM [TIMES]      after tests/live/page/fetch
 import { createRequire } from "node:module";
@@ -20,20 +19,20 @@ for (let i = 0; i < Number(times) + 1; i++) {
     await page.goto(address);
     await page.locator(".verdict").waitFor();
     const one = page.locator(".row a").first();
-    if (await one.count()) await one.click(); // the charts are of the page, too
+    if (await one.count()) await one.click(); // the charts count as part of the page
     await page.locator("canvas").first().waitFor();
     seen.push(await page.evaluate(() => {
         const parts = [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]
             .filter(part => !part.name.includes("/v1/"));
         return {
             paint: performance.getEntriesByName("first-contentful-paint")[0].startTime,
-            told: performance.getEntriesByName("told")[0].startTime,
+            status_shown: performance.getEntriesByName("status-shown")[0].startTime,
             bytes: parts.reduce((sum, part) => sum + part.encodedBodySize, 0), files: parts.length,
         };
     }));
     await context.close();
 }
 await browser.close();
-seen.shift(); // the browser itself was starting
+seen.shift(); // the first run includes the browser's start
 const median = name => Math.round(seen.map(one => one[name]).sort((a, b) => a - b)[seen.length >> 1]);
-console.log(`${median("paint")} ${median("told")} ${median("bytes")} ${median("files")}`);
+console.log(`${median("paint")} ${median("status_shown")} ${median("bytes")} ${median("files")}`);

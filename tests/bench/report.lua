@@ -1,14 +1,14 @@
--- What tools/bench has measured, beside the run before, as JSON and as a page:
+-- Writes the results of tools/bench, compared with the previous run, as JSON and as HTML:
 -- report.lua RESULTS BEFORE JSON HTML ("": none).
 --
--- RESULTS and BEFORE have lines of words between tabs: "run BENCH WHEN", "row BENCH WHAT VALUE GOAL", and
+-- RESULTS and BEFORE have tab-separated lines: "run BENCH WHEN", "row BENCH WHAT VALUE GOAL", and
 -- "runs BENCH SITUATION PROGRAM UNIT VALUE VALUE …".
 
 local quote = require "json".quote -- of lua/
 
 local json_file, html_file = arg[3], arg[4]
 
--- A list of results, which has each under its `key`, too; and when each bench was run.
+-- Returns the list of results, also indexed by each result's `key`, and the time at which each benchmark ran.
 local function read(file)
     local list, when, head = {}, {}, ""
     for line in io.lines(file) do
@@ -18,7 +18,7 @@ local function read(file)
             when[bench] = what
         elseif kind == "row" then
             r.value, r.goal = rest:match("^([^\t]*)\t(.*)$")
-            head = what:find "^%s*…" and head or what -- "… in all" is told by the row that it belongs to
+            head = what:find "^%s*…" and head or what -- a "…" row is identified by its parent row
             r.key = table.concat({ bench, head, what }, "\t")
         elseif kind == "runs" then
             local program, unit, numbers = rest:match("^([^\t]*)\t([^\t]*)\t(.*)$")
@@ -87,8 +87,8 @@ local function median(runs)
     return (sorted[(#sorted + 1) // 2] + sorted[#sorted // 2 + 1]) / 2
 end
 
--- All programs in one situation on one logarithmic axis: a dot is a run, the line its median.
-local function draw(situation)
+-- Draws all programs in one situation on a logarithmic axis: a dot is a run, and the line is the median.
+local function draw_chart(situation)
     local least, most = math.huge, 0
     for _, r in ipairs(situation) do
         for _, value in ipairs(r.runs) do
@@ -143,23 +143,24 @@ circle { fill: #d0782f; fill-opacity: .55 } circle.baton { fill: #0a7d55 } circl
 circle.before { fill: none; stroke: var(--soft) } text.before { fill: var(--soft) }
 ]]
 
-local SCATTER = 10 -- per cent: a change below it is the machine's, as a rule
+local SCATTER = 10 -- per cent; a smaller change is usually noise
 
--- The cell that says how a figure has changed. Its goal tells which way is better.
-local function change(r)
+-- Returns the table cell with a result's change. The goal determines which direction is better.
+local function format_change(r)
     local number, unit = r.value:match "^([%d.]+)(%D*)$"
     local old, old_unit = (r.before and r.before.value or ""):match "^([%d.]+)(%D*)$"
     number, old = tonumber(number or ""), tonumber(old or "")
     if not number or not old or old == 0 or unit ~= old_unit then
         return "<td></td>"
     end
-    local percent, way = (number / old - 1) * 100, r.goal:match "^goal: at (%l+)"
-    local class = way and math.abs(percent) >= SCATTER and ((way == "most") == (percent < 0) and "better" or "worse")
+    local percent, bound = (number / old - 1) * 100, r.goal:match "^goal: at (%l+)"
+    local class = bound and math.abs(percent) >= SCATTER
+        and ((bound == "most") == (percent < 0) and "better" or "worse")
     return ("<td%s>%+.0f %%</td>"):format(class and (' class="%s"'):format(class) or "", percent)
 end
 
--- Of each bench first the table, then the drawings.
-local function rows_first()
+-- Sorts the results so that each benchmark's table comes before its charts.
+local function sort_results()
     local rank, order = {}, {}
     for i, r in ipairs(results) do
         rank[r.bench] = rank[r.bench] or i
@@ -187,7 +188,8 @@ local function to_html()
             while i <= #results and results[i].kind == "row" and results[i].bench == bench do
                 local row = results[i]
                 out[#out + 1] = ("<tr><td>%s</td><td>%s</td><td>%s</td>%s<td>%s</td></tr>"):format(escape(row.what),
-                    escape(row.before and row.before.value or ""), escape(row.value), change(row), escape(row.goal))
+                    escape(row.before and row.before.value or ""), escape(row.value), format_change(row),
+                    escape(row.goal))
                 i = i + 1
             end
             out[#out + 1] = "</table>"
@@ -203,7 +205,7 @@ local function to_html()
                 end
             end
             if #situation > 0 then
-                out[#out + 1] = ("<h3>%s</h3>\n%s"):format(escape(r.what), draw(situation))
+                out[#out + 1] = ("<h3>%s</h3>\n%s"):format(escape(r.what), draw_chart(situation))
             end
             i = i + 1
         end
@@ -216,6 +218,6 @@ if json_file ~= "" then
     write(json_file, to_json())
 end
 if html_file ~= "" then
-    rows_first()
+    sort_results()
     write(html_file, to_html())
 end

@@ -1,8 +1,8 @@
-"""Named incidents played on the table: python3 cases.py. Each says who must serve at the end, and how many ticks of
-outage it may cost. A tick is a look: some seconds."""
+"""Runs named incidents against the decision table: python3 cases.py. Each names the server that must serve at the end,
+and the maximum outage in ticks. A tick is one interval of the status check: a few seconds."""
 from model import World, NOBODY, EVER, PER, RUN, ILL
 
-CASES = [  # name; servers, fence, failback, cold; what happens at which tick; who serves at the end, outage at most
+CASES = [  # name; servers, fence, failback, cold; events by tick; final server, maximum outage
     ("start-up, no record, nobody serves", (2, 0, 0, 1), [], 1, 3),
     ("start-up, no record, server2 serves", (2, 0, 0, 1), [(0, "by hand on server2")], 2, 1),
     ("restart with a record", (2, 0, 0, 0), [(3, "controller is restarted")], 1, 0),
@@ -33,9 +33,9 @@ CASES = [  # name; servers, fence, failback, cold; what happens at which tick; w
     ("… and there is no other server", (2, 0, 0, 0), [(3, "server2 loses power for ever"), (5, "server1 's service hangs")], 1, 1),
     ("no answer comes to the controller from any server", (2, 0, 0, 0), [(3, "no answer comes here")], None, 1),
     ("a repair that goes on unseen", (2, 0, 0, 0), [(3, "server1 needs 4 ticks"), (4, "server1 serves badly")], None, 6),
-    ("server2 dies in the middle of a long start, fence", (2, 1, 0, 0), [(3, "server1 's service dies"), (5, "the next order takes long"), (7, "server2 loses power for ever")], 1, 8),
+    ("server2 dies in the middle of a long start, fence", (2, 1, 0, 0), [(3, "server1 's service dies"), (5, "the next operation takes long"), (7, "server2 loses power for ever")], 1, 8),
     ("somebody starts a second one", (2, 0, 0, 0), [(3, "by hand on server2")], 1, 0),
-    ("the order to start is late", (2, 0, 0, 0), [(3, "next order is on its way"), (4, "server1 's service dies")], 2, 8),
+    ("the start operation is late", (2, 0, 0, 0), [(3, "next operation is on its way"), (4, "server1 's service dies")], 2, 8),
     ("slow start on server2", (2, 0, 0, 0), [(3, "server2 needs 4 ticks"), (4, "server1 's service dies")], None, 8),
 ]
 KINDS = "crash die refuse slow cut keep late restart shared operator pause hand ill hang long blind nofence".split()
@@ -44,7 +44,7 @@ KINDS = "crash die refuse slow cut keep late restart shared operator pause hand 
 def play(name, setting, script, end, most, report=True, **bugs):
     n, fence, failback, cold = setting
     w = World(n, bool(fence), bool(failback), **bugs)
-    events, s, outage, way, broken = w.events(KINDS), w.start(99, bool(cold)), 0, [], None
+    events, s, outage, rows, broken = w.events(KINDS), w.start(99, bool(cold)), 0, [], None
     for t in range(80):
         e = None
         for at, what in script:
@@ -54,13 +54,13 @@ def play(name, setting, script, end, most, report=True, **bugs):
         s, wrong, row, who = w.tick(s, e)
         broken = broken or wrong
         outage += not w.served(s)
-        if not way or way[-1] != row:
-            way.append(row)
+        if not rows or rows[-1] != row:
+            rows.append(row)
     runs = [i + 1 for i in range(n) if s[i * PER + RUN]]
     good = not broken and outage <= most and len(runs) == 1 and (end is None or runs == [end])
     if report:
         print("%s  %-56s server%s serves, outage %2d ticks, rows %s" % (
-            "ok    " if good else "FAILED", name, runs, outage, " ".join(map(str, way[:14])) + (" …" if len(way) > 14 else "")))
+            "ok    " if good else "FAILED", name, runs, outage, " ".join(map(str, rows[:14])) + (" …" if len(rows) > 14 else "")))
     return good
 
 

@@ -1,35 +1,35 @@
 """Explores the model exhaustively: python3 explore.py [MORE]. MORE (0) adds to the
-number of things that happen in each run. Prints each counterexample as a story."""
+number of events in each run. Prints each counterexample as a fault sequence."""
 import sys
 import time
 from model import World, NOBODY, BUDGET
 
-BOUND = 25   # ticks without service, after the last fault, although somebody could serve
-CALM, RESTLESS = 64, 3   # in so many quiet ticks a service is interrupted so often at most
+BOUND = 25   # maximum ticks without service after the last fault, if some server could serve
+CALM, RESTLESS = 64, 3   # the service may be interrupted at most RESTLESS times in CALM ticks without events
 NEVER = 10 ** 6
 
 
 def distances(calm, good):
-    """Of each state: quiet ticks until `good` holds; NEVER where it doesn't come."""
+    """Returns, for each state, the number of ticks without events until `good` is true, or NEVER."""
     gap = [None] * len(calm)
     for a in range(len(calm)):
-        way, b = [], a
+        steps, b = [], a
         while gap[b] is None and not good[b]:
             gap[b] = NEVER
-            way.append(b)
+            steps.append(b)
             b = calm[b]
         d = 0 if good[b] else gap[b]
-        for b in reversed(way):
+        for b in reversed(steps):
             d = min(d + 1, NEVER)
             gap[b] = d
     return [d or 0 for d in gap]
 
 
 def explore(world, kinds, budget, cold=False, limit=2):
-    """Every thing that may happen, at every tick, `budget` of them. Returns (states, worst outage, stories, rows used)."""
+    """Tries every event at every tick, up to `budget` events. Returns (states, worst outage, failures, rows used)."""
     events, rows = world.events(kinds), set()
     first = world.start(budget, cold)
-    number, states, parent, calm, stories = {first: 0}, [first], [None], [], []
+    number, states, parent, calm, failures = {first: 0}, [first], [None], [], []
     i = 0
     while i < len(states):
         s = states[i]
@@ -46,13 +46,13 @@ def explore(world, kinds, budget, cold=False, limit=2):
                 parent.append((i, e))
             if e is None:
                 calm.append(k)
-            if broken and len(stories) < limit:
-                stories.append(("TWO: " + broken, path(parent, i) + [e]))
+            if broken and len(failures) < limit:
+                failures.append(("TWO: " + broken, path(parent, i) + [e]))
         i += 1
 
     def found(what, a):
-        if len([s for s in stories if s[0] == what]) < limit:
-            stories.append((what, path(parent, a)))
+        if len([s for s in failures if s[0] == what]) < limit:
+            failures.append((what, path(parent, a)))
     served = [world.served(s) for s in states]
     worst = 0
     gaps = distances(calm, served)
@@ -68,29 +68,29 @@ def explore(world, kinds, budget, cold=False, limit=2):
         for a, gap in enumerate(distances(calm, [world.running(s) < 2 for s in states])):
             if gap > BOUND and world.possible_all(states[a]):
                 found("BOTH: two run, though one could be stopped", a)
-    for a in range(len(states)):                  # nothing happens any more: who interrupts it now is the controller
+    for a in range(len(states)):                  # without further events, any interruption is the controller's fault
         b, times = a, 0
         for _ in range(CALM):
             times += served[b] and not served[calm[b]]
             b = calm[b]
         if times > RESTLESS:
             found("RESTLESS: interrupted %d times in %d quiet ticks" % (times, CALM), a)
-    return len(states), worst, stories, rows
+    return len(states), worst, failures, rows
 
 
 def path(parent, i):
-    way = []
+    steps = []
     while parent[i] is not None:
         i, e = parent[i]
-        way.append(e)
-    return way[::-1]
+        steps.append(e)
+    return steps[::-1]
 
 
-def tell(world, story, budget, cold):
-    what, way = story
+def print_failure(world, failure, budget, cold):
+    what, steps = failure
     print("  " + what)
     s, last, text = world.start(budget, cold), None, {r[0]: r for r in world.rows}
-    for t, e in enumerate(way + [None] * 12):
+    for t, e in enumerate(steps + [None] * 12):
         s, broken, row, who = world.tick(s, e)
         if e:
             print("    %3d  %s" % (t, e[0]))
@@ -127,21 +127,21 @@ RUNS = [  # name, servers, fence, failback, what may happen, how often, cold sta
 
 
 def run(runs, report=True, more=0, **bugs):
-    """Returns how many stories there are; with report=False the name of the first run that has one."""
+    """Returns the number of counterexamples; with report=False the name of the first run that has one."""
     bad, used = 0, set()
     for name, n, fence, failback, kinds, budget, cold in runs:
         w = World(n, fence, failback, **bugs)
         began = time.time()
-        count, worst, stories, rows = explore(w, kinds, budget + more, cold)
-        bad += len(stories)
+        count, worst, failures, rows = explore(w, kinds, budget + more, cold)
+        bad += len(failures)
         used |= rows
         if report:
             print("%-36s %8d states, longest outage %2d ticks, %s  (%.0f s)" % (
-                name, count, worst, "%d STORIES" % len(stories) if stories else "holds", time.time() - began), flush=True)
-            for story in stories:
-                tell(w, story, budget + more, cold)
-        elif stories:
-            return "%s, %s" % (stories[0][0].split(":")[0], name)
+                name, count, worst, "%d FAILURES" % len(failures) if failures else "holds", time.time() - began), flush=True)
+            for failure in failures:
+                print_failure(w, failure, budget + more, cold)
+        elif failures:
+            return "%s, %s" % (failures[0][0].split(":")[0], name)
     if report:
         print("rows that were never needed:", sorted(r[0] for r in w.rows if r[0] not in used) or "none")
         return bad

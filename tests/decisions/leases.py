@@ -1,14 +1,15 @@
-"""The same table with a Baton on every server and the right to serve as a lease in a store.
-Each Baton looks at its own server and at the store, and acts on its own server only. What it can't see of the others
-the lease says: whoever can't renew it has stopped before it ends. `hidden`, `more` and `fence` never come up."""
+"""Checks the decision table in peer mode, in which ownership is a lease in a key-value store.
+
+Each peer checks only its own server and the store, and acts only on its own server. It relies on the lease for the
+others: a peer that can't renew its lease stops before the lease expires. `hidden`, `more` and `fence` never occur."""
 import sys
 from table import BIT, ROWS, matches
-from model import EVER, NOBODY, RESTS
+from model import EVER, NOBODY, BACKOFFS
 from explore import distances, path, BOUND
 
 OFF, CUT, REFUSE, RUN, LEASE, FAILS, REST, PER = range(8)
 KEY, TTL, FREE, WANTED, PAUSED, BUDGET = range(6)
-STORE_TTL, OWN_TTL = 4, 3     # the own end comes first: what is between is for the stop, and a margin
+STORE_TTL, OWN_TTL = 4, 3     # the local deadline comes first; the difference covers the stop and a margin
 
 
 class Leases:
@@ -23,7 +24,7 @@ class Leases:
         return tuple(s)
 
     def choose(self, s, me, reach):
-        """As the owner sees it, or the one whose turn it is to take a free lease."""
+        """Returns the server that should serve, as seen by the owner, or by the peer whose turn it is to take a free lease."""
         g, o = self.g, me * PER
         if not reach:
             return me if s[o + LEASE] and not s[o + REST] else NOBODY
@@ -43,12 +44,12 @@ class Leases:
         best = self.choose(s, me, reach) if mine or reach and key == NOBODY else NOBODY
         if mine:
             state = ("clear", "partial", "serves")[s[o + RUN]]
-        else:      # of another owner its own Baton thinks; without the store nobody knows who it is
+        else:      # another owner's own peer handles it; without the store the owner is unknown
             state = "unseen" if not reach else "clear" if key == NOBODY else "serves"
         other = not mine and s[o + RUN] > 0
-        said = state == "clear" and not mine and any(   # each says in the store what runs with it
+        reported = state == "clear" and not mine and any(   # each peer publishes its status in the store
             s[i * PER + RUN] and not s[i * PER + CUT] for i in range(self.n))
-        f = BIT[state] | BIT["other"] * (other or said) | BIT["ready"] * (best != NOBODY) | BIT["away"] * (mine and best not in (NOBODY, me))
+        f = BIT[state] | BIT["other"] * (other or reported) | BIT["ready"] * (best != NOBODY) | BIT["away"] * (mine and best not in (NOBODY, me))
         if s[g + PAUSED] and not other:     # a pause does not lengthen a lease
             f |= BIT["paused"]
         return f, best
@@ -65,11 +66,11 @@ class Leases:
         self.used.add(row[0])
         do = row[3]
         if do == "adopt" and not s[o + RUN]:
-            return None                      # its own Baton does that
-        if do == "stop":                     # whoever it is: it is this server
+            return None                      # the peer on that server adopts it
+        if do == "stop":                     # a peer only ever stops its own server
             s[o + RUN] = 0
         elif do == "adopt" or do == "start" and best != me or do == "start" and not s[o + LEASE]:
-            if reach:                        # one transaction: it fails where somebody else was first
+            if reach:                        # one transaction, which fails if another peer was first
                 s[g + KEY], s[g + TTL], s[o + LEASE] = (me if do == "adopt" else best), STORE_TTL, 0
                 if s[g + KEY] == me:
                     s[o + LEASE] = self.own
@@ -77,10 +78,10 @@ class Leases:
                     s[g + WANTED] = NOBODY
         elif do == "start":
             s[o + RUN] = 1 if s[o + REFUSE] else 2
-            s[o + FAILS] = min(s[o + FAILS] + 1, len(RESTS) - 1) if s[o + REFUSE] else 0
-            s[o + REST] = RESTS[s[o + FAILS]] + 1 if s[o + REFUSE] else 0
+            s[o + FAILS] = min(s[o + FAILS] + 1, len(BACKOFFS) - 1) if s[o + REFUSE] else 0
+            s[o + REST] = BACKOFFS[s[o + FAILS]] + 1 if s[o + REFUSE] else 0
             if any(s[i * PER + RUN] for i in range(self.n) if i != me):
-                return "server%d is started while parts run elsewhere" % (me + 1)
+                return "server%d is started while resources run elsewhere" % (me + 1)
         return None
 
     def tick(self, state, event=None):
@@ -154,11 +155,11 @@ if __name__ == "__main__":
     bad = 0
     for n, budget, first in ((2, 3, False), (3, 2, False), (2, 2, True), (3, 2, True)):
         w = Leases(n)
-        count, what, way = explore(w, budget, first)
+        count, what, steps = explore(w, budget, first)
         print("%d servers, %d events%s: %7d states, %s; rows used: %s" % (
             n, budget, ", first start" if first else "", count, what or "holds", " ".join(map(str, sorted(w.used)))))
-        for t, e in enumerate(way):
+        for t, e in enumerate(steps):
             print("    %3d  %s" % (t, e[0] if e else ""))
         bad += what is not None
-    print("broken on purpose, the own end is not before the store's → %s" % explore(Leases(2, own_ttl=STORE_TTL + 1), 2)[1])
+    print("broken on purpose, the local deadline is not before the store's → %s" % explore(Leases(2, own_ttl=STORE_TTL + 1), 2)[1])
     sys.exit(bad)

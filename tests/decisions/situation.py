@@ -1,4 +1,4 @@
-"""core/engine/group/decision/situation.c, called from here; $SITUATION is the library that has it."""
+"""ctypes bindings for core/engine/group/decision/situation.c. $SITUATION is the path of its library."""
 import ctypes
 import os
 
@@ -12,14 +12,14 @@ def fields(words, kind):
 
 
 class Server(ctypes.Structure):
-    _fields_ = (fields("seen serves wavers badly out silent rests maintenance lacks", ctypes.c_bool) + fields("fails", ctypes.c_int) +
-                fields("stopped stop_rests newcomer starting upkeep lease_free lease_unused drilled", ctypes.c_bool))
+    _fields_ = (fields("seen serves in_grace unhealthy out silent backs_off maintenance lacks", ctypes.c_bool) + fields("fails", ctypes.c_int) +
+                fields("stopped stop_backs_off newcomer starting upkeep lease_free lease_unused drilled", ctypes.c_bool))
 
 
 class Situation(ctypes.Structure):
     _fields_ = (fields("n_servers", ctypes.c_int) + [("server", Server * SERVERS_MAX)] + fields("owner", ctypes.c_int) +
-                fields("elsewhere recorded busy", ctypes.c_bool) + fields("ordered", ctypes.c_int) + fields("unsure paused leaves", ctypes.c_bool) +
-                fields("target worked stuck", ctypes.c_int) + fields("may_fence repair asks", ctypes.c_bool) +
+                fields("elsewhere recorded busy", ctypes.c_bool) + fields("busy_server", ctypes.c_int) + fields("unsure paused leaves", ctypes.c_bool) +
+                fields("target worked stuck", ctypes.c_int) + fields("may_fence repair needs_approval", ctypes.c_bool) +
                 fields("home", ctypes.c_int))
 
 
@@ -32,5 +32,5 @@ FACTS = Facts()
 
 def facts_of(situation):
     """(set of facts, the server of each name)"""
-    C.situation_facts(ctypes.byref(situation), ctypes.byref(FACTS))
+    C.situation_find_decision(ctypes.byref(situation), ctypes.byref(FACTS))
     return FACTS.set, dict(zip(NAMES, FACTS.server))

@@ -1,19 +1,19 @@
-"""The table of decisions as `baton fsm --decisions --json` has it; $BATON says where that program is."""
+"""Loads the decision table from `baton fsm --decisions --json`. $BATON is the path of that program."""
 import json
 import os
 import subprocess
 
-SAID = json.loads(subprocess.run(
+TABLE = json.loads(subprocess.run(
     [os.environ.get("BATON", "baton"), "fsm", "--decisions", "--json"], stdout=subprocess.PIPE, check=True).stdout)
-BIT = {fact["name"]: 1 << i for i, fact in enumerate(SAID["facts"])}
+BIT = {fact["name"]: 1 << i for i, fact in enumerate(TABLE["facts"])}
 
 
 def bits(names):
     return sum(BIT[name] for name in names)
 
 
-ROWS = [(row["id"], bits(row["needs"]), bits(row["bars"]), row["operation"], row.get("server", ""), row["why"])
-        for row in SAID["rows"]]
+ROWS = [(row["id"], bits(row["needs"]), bits(row["excludes"]), row["operation"], row.get("server", ""), row["why"])
+        for row in TABLE["rows"]]
 
 
 def matches(rows, facts):

@@ -1,5 +1,5 @@
-# fuzz(NAME SOURCES … LIBS …): NAME.c with its corpus in corpus/NAME. A test that reads the corpus;
-# with BATON_FUZZ a program of libFuzzer, built by the target "fuzzers".
+# fuzz(NAME SOURCES … LIBS …): builds NAME.c as a test that replays corpus/NAME. With BATON_FUZZ it is built as a
+# libFuzzer program instead, by the target "fuzzers".
 add_custom_target(fuzzers)
 function(fuzz name)
   cmake_parse_arguments(F "" "" "SOURCES;LIBS" ${ARGN})

@@ -1,4 +1,5 @@
-/* What monitoring systems send: the first line is the Content-Type, the rest the body. */
+/* Fuzzes the parser of alerts from monitoring systems. The first line of the input is the
+ * Content-Type, and the rest is the body. */
 #include "api/alert_read.h"
 #include "fuzz.h"
 
@@ -21,11 +22,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     fuzz_line(&rest, &line);
     type = fuzz_text(line.data, line.size);
-    if (alert_read_body(type, (const char *)rest.data, rest.size, &site, &list, &error) ==
+    if (alert_parse_body(type, (const char *)rest.data, rest.size, &site, &list, &error) ==
         BATON_OK) {
-        fuzz_must(list.count >= 0 && list.count <= ALERT_READ_MAX);
+        fuzz_assert(list.count >= 0 && list.count <= ALERT_READ_MAX);
         for (int i = 0; i < list.count; i++) {
-            fuzz_must(list.alert[i].node == GROUP_NOBODY || list.alert[i].node < site.n_nodes);
+            fuzz_assert(list.alert[i].node == GROUP_NOBODY || list.alert[i].node < site.n_nodes);
         }
         alert_list_free(&list);
     }

@@ -1,5 +1,5 @@
-/* A request to the API, as it comes out of TLS. The target shows an operator's token in its second
- * line, so that what is behind the door is reached too. */
+/* Fuzzes the HTTPS API. The input is a plaintext request. An operator's token is inserted as its
+ * second line, so that the code behind the authentication is reached too. */
 #include "api/http/internal.h"
 #include "api/tokens.h"
 #include "fixtures/simulated/sim_daemon.h"
@@ -14,15 +14,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define QUIET_TURNS 20 /* of the loop without a word: then nothing more is coming */
+#define QUIET_TURNS 20 /* loop iterations without data that end a response */
 
 static char token[TOKEN_TEXT_SIZE];
 static struct config_api config = {.enabled = true}; /* on a port that the system chooses */
 static struct event_base *base;
-static struct sim_daemon *batond; /* one for all inputs: TLS takes its time to begin */
+static struct sim_daemon *batond; /* shared by all inputs: TLS setup is slow */
 static SSL_CTX *tls;
 
-static void end(void)
+static void free_daemon(void)
 {
     sim_daemon_free(batond);
     event_base_loop(base, EVLOOP_NONBLOCK);
@@ -30,7 +30,7 @@ static void end(void)
     SSL_CTX_free(tls);
 }
 
-static void begin(void)
+static void start_daemon(void)
 {
     static char address[] = "127.0.0.1";
     struct baton_error error;
@@ -43,11 +43,13 @@ static void begin(void)
     batond = sim_daemon_new(
         base,
         &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = fuzz_directory()});
-    fuzz_must(tokens_add(batond->control->tokens, "fuzz", true, 1, 0, token, &error) == BATON_OK);
-    atexit(end);
+    fuzz_assert(
+        tokens_generate_and_save(batond->control->tokens, "fuzz", true, 1, 0, token, &error) ==
+        BATON_OK);
+    atexit(free_daemon);
 }
 
-static struct bufferevent *dial(void)
+static struct bufferevent *connect_to_api(void)
 {
     const struct api *api = batond->control->api;
     struct bufferevent *stream = bufferevent_openssl_socket_new(
@@ -55,15 +57,15 @@ static struct bufferevent *dial(void)
     struct sockaddr_in address;
     socklen_t len = sizeof address;
 
-    fuzz_must(api->bound != NULL);
+    fuzz_assert(api->bound != NULL);
     getsockname(evhttp_bound_socket_get_fd(api->bound), (struct sockaddr *)&address, &len);
     bufferevent_enable(stream, EV_READ | EV_WRITE);
-    fuzz_must(bufferevent_socket_connect(stream, (struct sockaddr *)&address, (int)len) == 0);
+    fuzz_assert(bufferevent_socket_connect(stream, (struct sockaddr *)&address, (int)len) == 0);
     return stream;
 }
 
-/* The first line, the token, the rest. */
-static void say(struct bufferevent *stream, const uint8_t *data, size_t size)
+/* Sends the input's first line, an Authorization header, and the rest. */
+static void send_request(struct bufferevent *stream, const uint8_t *data, size_t size)
 {
     struct fuzz_bytes rest = {data, size}, line;
 
@@ -75,13 +77,13 @@ static void say(struct bufferevent *stream, const uint8_t *data, size_t size)
     }
 }
 
-/* Turns the loop until nothing more is heard. */
-static void listen_to(struct bufferevent *stream)
+/* Runs the event loop until no more data arrives. */
+static void wait_for_response(struct bufferevent *stream)
 {
-    size_t heard = 0, now;
+    size_t received = 0, now;
 
-    for (int quiet = 0; quiet < QUIET_TURNS; quiet = now != heard ? 0 : quiet + 1) {
-        heard = evbuffer_get_length(bufferevent_get_input(stream));
+    for (int quiet = 0; quiet < QUIET_TURNS; quiet = now != received ? 0 : quiet + 1) {
+        received = evbuffer_get_length(bufferevent_get_input(stream));
         event_base_loop(base, EVLOOP_NONBLOCK);
         now = evbuffer_get_length(bufferevent_get_input(stream));
     }
@@ -92,12 +94,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct bufferevent *stream;
 
     if (base == NULL) {
-        begin();
+        start_daemon();
     }
-    sim_daemon_pass(batond, 10000); /* nobody asks too often */
-    stream = dial();
-    say(stream, data, size);
-    listen_to(stream);
+    sim_daemon_advance(batond, 10000); /* resets the rate limit */
+    stream = connect_to_api();
+    send_request(stream, data, size);
+    wait_for_response(stream);
     bufferevent_free(stream);
     for (int i = 0; i < QUIET_TURNS / 4; i++) {
         event_base_loop(base, EVLOOP_NONBLOCK);

@@ -1,7 +1,7 @@
-/* What a server says to a probe. The first letter chooses the probe: t(cp), s(mtp), i(map), p(op3),
- * h(ttp); a large one of the mail protocols wants STARTTLS. The rest is what is said, in parts with
- * a zero between them: each comes when the probe has spoken or waits, and then the server hangs up.
- */
+/* Fuzzes the probes with a server's responses. The first byte selects the probe: t(cp), s(mtp),
+ * i(map), p(op3) or h(ttp); upper case selects STARTTLS for the mail protocols. The rest is a list
+ * of NUL-separated responses. Each is sent when the probe has written or is waiting, and then the
+ * server closes the connection. */
 #include "fuzz.h"
 #include "live/live.h"
 
@@ -13,7 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define QUIET_TURNS 4 /* of the loop without a word: the probe waits */
+#define QUIET_TURNS 4 /* idle loop iterations before the next response */
 
 static struct event_base *base;
 static struct world *world;
@@ -21,14 +21,14 @@ static struct config config;
 static int listener, port;
 static bool answered;
 
-static void end(void)
+static void free_world(void)
 {
     live_free(world);
     event_base_free(base);
     close(listener);
 }
 
-static void begin(void)
+static void init_world(void)
 {
     static char nowhere[] = "/nonexistent";
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -39,28 +39,28 @@ static void begin(void)
     config.state_directory = config.hooks_directory = nowhere;
     config.log_level = WORLD_ALERT;
     listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    fuzz_must(bind(listener, (struct sockaddr *)&address, sizeof address) == 0);
-    fuzz_must(listen(listener, 8) == 0);
+    fuzz_assert(bind(listener, (struct sockaddr *)&address, sizeof address) == 0);
+    fuzz_assert(listen(listener, 8) == 0);
     getsockname(listener, (struct sockaddr *)&address, &len);
     port = ntohs(address.sin_port);
     base = event_base_new();
     setup.base = base;
-    fuzz_must(live_new(&setup, &world, &error) == BATON_OK);
-    atexit(end);
+    fuzz_assert(live_new(&setup, &world, &error) == BATON_OK);
+    atexit(free_world);
 }
 
-/* It goes into logs, JSON and terminals. */
+/* Checks that the detail has no control characters, since it goes to logs, JSON and terminals. */
 static void on_done(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)arg;
     (void)request;
     for (const char *at = result->detail; *at != '\0'; at++) {
-        fuzz_must((unsigned char)*at >= ' ' && *at != 0x7f);
+        fuzz_assert((unsigned char)*at >= ' ' && *at != 0x7f);
     }
     answered = true;
 }
 
-static void ask(int letter)
+static void start_probe(int letter)
 {
     static const char mail[] = "sip";
     struct world_request request = {.kind = WORLD_TCP, .timeout_ms = 60000};
@@ -84,11 +84,11 @@ static void ask(int letter)
         request.u.tcp.port = port;
         request.u.tcp.expect = "220 ";
     }
-    world_start(world, &request, on_done, NULL);
+    world_start_io_request(world, &request, on_done, NULL);
 }
 
-/* One more part; false: that was the last. */
-static bool say(int fd, struct fuzz_bytes *rest)
+/* Sends the next response. Returns false if it was the last one. */
+static bool send_response(int fd, struct fuzz_bytes *rest)
 {
     const uint8_t *zero = rest->size > 0 ? memchr(rest->data, 0, rest->size) : NULL;
     size_t len = zero != NULL ? (size_t)(zero - rest->data) : rest->size;
@@ -99,23 +99,23 @@ static bool say(int fd, struct fuzz_bytes *rest)
     return rest->size > 0;
 }
 
-static void probe(const uint8_t *data, size_t size)
+static void run_probe(const uint8_t *data, size_t size)
 {
     struct fuzz_bytes rest = {data + (size > 0), size - (size > 0)};
-    int fd = -1, quiet = QUIET_TURNS; /* the server speaks first */
-    char heard[4096];
+    int fd = -1, quiet = QUIET_TURNS; /* the server sends first */
+    char received[4096];
 
-    ask(size > 0 ? data[0] : 't');
+    start_probe(size > 0 ? data[0] : 't');
     while (!answered) {
         event_base_loop(base, EVLOOP_NONBLOCK);
         fd = fd >= 0 ? fd : accept(listener, NULL, NULL);
         if (fd < 0) {
             continue;
         }
-        quiet = recv(fd, heard, sizeof heard, MSG_DONTWAIT) > 0 ? QUIET_TURNS : quiet + 1;
+        quiet = recv(fd, received, sizeof received, MSG_DONTWAIT) > 0 ? QUIET_TURNS : quiet + 1;
         if (quiet >= QUIET_TURNS) {
             quiet = 0;
-            if (!say(fd, &rest)) {
+            if (!send_response(fd, &rest)) {
                 shutdown(fd, SHUT_WR);
             }
         }
@@ -129,9 +129,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static const char well[] = "hHTTP/1.1 200 OK\r\nDate: now\r\n\r\nwell";
 
     if (base == NULL) {
-        begin();
+        init_world();
     }
-    probe((const uint8_t *)well, sizeof well - 1); /* what it leaves behind meets the next one */
-    probe(data, size);
+    /* leftover state must not affect the next probe */
+    run_probe((const uint8_t *)well, sizeof well - 1);
+    run_probe(data, size);
     return 0;
 }

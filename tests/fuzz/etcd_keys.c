@@ -1,6 +1,6 @@
-/* What other Batons have put into the lease store. Each line is a key below the group's and its
- * value: "baton {…}"; the target makes the store's answer of them, and tells a group what it says.
- */
+/* Fuzzes the values that other peers store in etcd. Each line is a key below the group's prefix and
+ * its value, such as "owner {…}". The target builds an etcd response from them, and passes the
+ * resulting snapshot to a group. */
 #include "base/base64.h"
 #include "fixtures/simulated/etcd_script.h"
 #include "fuzz.h"
@@ -10,12 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-static json_t *encoded(const char *before, const char *text)
+static json_t *encode_field(const char *before, const char *text)
 {
     char *whole = NULL, *in64;
     json_t *value;
 
-    fuzz_must(asprintf(&whole, "%s%s", before, text) >= 0);
+    fuzz_assert(asprintf(&whole, "%s%s", before, text) >= 0);
     in64 = base64_encode(whole, strlen(whole));
     value = json_string(in64);
     free(in64);
@@ -23,7 +23,7 @@ static json_t *encoded(const char *before, const char *text)
     return value;
 }
 
-static json_t *answer_of(const uint8_t *data, size_t size)
+static json_t *make_response(const uint8_t *data, size_t size)
 {
     struct fuzz_bytes rest = {data, size}, line;
     json_t *kvs = json_array();
@@ -37,23 +37,23 @@ static json_t *answer_of(const uint8_t *data, size_t size)
         }
         json_array_append_new(
             kvs, json_pack(
-                     "{s:o, s:o, s:i, s:i}", "key", encoded("/baton/mail/", key), "value",
-                     encoded("", value != NULL ? value : ""), "mod_revision", number, "lease",
+                     "{s:o, s:o, s:i, s:i}", "key", encode_field("/baton/mail/", key), "value",
+                     encode_field("", value != NULL ? value : ""), "mod_revision", number, "lease",
                      number % 4));
         free(key);
     }
     return json_pack("{s:{s:i, s:i}, s:o}", "header", "revision", 100, "raft_term", 2, "kvs", kvs);
 }
 
-/* As core/engine/controller/peers/snapshot.c does. */
-static void tell(const struct store_snapshot *snapshot)
+/* Passes a snapshot to a group, as core/engine/controller/peers/snapshot.c does. */
+static void apply_snapshot(const struct store_snapshot *snapshot)
 {
     const struct group_memory nothing = {.owner = GROUP_NOBODY};
     struct group *group = some_group(&nothing, true);
     struct group_event event = {.kind = GROUP_EV_MEMBER};
 
-    fuzz_must(snapshot->owner == GROUP_NOBODY || snapshot->owner < group->n_nodes);
-    fuzz_must(snapshot->epoch >= 0 && snapshot->epoch < INT64_MAX);
+    fuzz_assert(snapshot->owner == GROUP_NOBODY || snapshot->owner < group->n_nodes);
+    fuzz_assert(snapshot->epoch >= 0 && snapshot->epoch < INT64_MAX);
     for (int i = 0; i < group->n_nodes; i++) {
         event.u.member.node = i;
         event.u.member.member = snapshot->member[i];
@@ -72,17 +72,17 @@ static void tell(const struct store_snapshot *snapshot)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    json_t *answer = answer_of(data, size);
+    json_t *answer = make_response(data, size);
     char *body = json_dumps(answer, JSON_COMPACT);
     struct etcd_script script;
 
     etcd_script_open(&script, "server01", 77);
-    script.on_snapshot = tell;
-    etcd_script_ask(
+    script.on_snapshot = apply_snapshot;
+    etcd_script_start_request(
         &script, &(struct world_request){
                      .kind = WORLD_LEASE, .timeout_ms = 1000, .u.lease.op = WORLD_LEASE_WATCH});
     etcd_script_answer(&script, ETCD_GOOD, body);
-    fuzz_must(script.call == NULL && script.outcome == WORLD_OK);
+    fuzz_assert(script.call == NULL && script.outcome == WORLD_OK);
     etcd_script_close(&script);
     free(body);
     json_decref(answer);

@@ -1,5 +1,5 @@
-/* SmarterMail's failoverConfig.xml: what was set is what is read, and who could read the file
- * before can still. */
+/* Fuzzes the editor of SmarterMail's failoverConfig.xml. The values that were set must be read
+ * back, and well-formed XML must stay well-formed. */
 #include "fuzz.h"
 #include "migrate/rewrite/rewrite.h"
 
@@ -21,10 +21,10 @@ static void check_edited(const char *text, size_t len, const struct failover_set
     struct failover_settings now;
     struct baton_error error;
 
-    fuzz_must(failover_config_read(text, len, &now, &error) == BATON_OK);
-    fuzz_must(strcmp(now.shared_system_files_path, wanted->shared_system_files_path) == 0);
-    fuzz_must(strcmp(now.failover_ip_address, wanted->failover_ip_address) == 0);
-    fuzz_must(now.is_enabled == wanted->is_enabled);
+    fuzz_assert(failover_config_read(text, len, &now, &error) == BATON_OK);
+    fuzz_assert(strcmp(now.shared_system_files_path, wanted->shared_system_files_path) == 0);
+    fuzz_assert(strcmp(now.failover_ip_address, wanted->failover_ip_address) == 0);
+    fuzz_assert(now.is_enabled == wanted->is_enabled);
     failover_config_fini(&now);
 }
 
@@ -42,7 +42,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     failover_config_fini(&before);
     if (failover_config_edit(text, size, &wanted, &edited, &len, &error) == BATON_OK) {
         check_edited(edited, len, &wanted);
-        fuzz_must(size == 0 || !is_xml(text, size) || is_xml(edited, len));
+        fuzz_assert(size == 0 || !is_xml(text, size) || is_xml(edited, len));
     }
     free(edited);
     return 0;

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-void fuzz_broken(const char *file, int line, const char *what)
+void fuzz_fail(const char *file, int line, const char *what)
 {
-    fprintf(stderr, "%s:%d: does not hold: %s\n", file, line, what);
+    fprintf(stderr, "%s:%d: assertion failed: %s\n", file, line, what);
     abort();
 }
 
@@ -19,7 +19,7 @@ char *fuzz_text(const uint8_t *data, size_t size)
 {
     char *text = malloc(size + 1);
 
-    fuzz_must(text != NULL);
+    fuzz_assert(text != NULL);
     if (size > 0) {
         memcpy(text, data, size);
     }
@@ -32,21 +32,21 @@ const char *fuzz_file(const uint8_t *data, size_t size)
     int fd = memfd_create("input", MFD_CLOEXEC);
     size_t done = 0;
 
-    fuzz_must(fd >= 0 && fchmod(fd, 0600) == 0);
+    fuzz_assert(fd >= 0 && fchmod(fd, 0600) == 0);
     while (done < size) {
         ssize_t some = write(fd, data + done, size - done);
 
-        fuzz_must(some > 0);
+        fuzz_assert(some > 0);
         done += (size_t)some;
     }
-    fuzz_must(dup3(fd, FUZZ_FD, O_CLOEXEC) == FUZZ_FD);
+    fuzz_assert(dup3(fd, FUZZ_FD, O_CLOEXEC) == FUZZ_FD);
     close(fd);
     return FUZZ_FILE;
 }
 
 static char directory[64];
 
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *at)
+static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *at)
 {
     (void)status;
     (void)kind;
@@ -56,7 +56,7 @@ static int remove_one(const char *path, const struct stat *status, int kind, str
 
 static void remove_directory(void)
 {
-    nftw(directory, remove_one, 4, FTW_DEPTH | FTW_PHYS);
+    nftw(directory, remove_entry, 4, FTW_DEPTH | FTW_PHYS);
 }
 
 const char *fuzz_directory(void)
@@ -65,7 +65,7 @@ const char *fuzz_directory(void)
 
     if (directory[0] == '\0') {
         snprintf(directory, sizeof directory, "%.40s/fuzz-XXXXXX", tmp != NULL ? tmp : "/tmp");
-        fuzz_must(mkdtemp(directory) != NULL);
+        fuzz_assert(mkdtemp(directory) != NULL);
         atexit(remove_directory);
     }
     return directory;

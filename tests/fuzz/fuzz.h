@@ -1,7 +1,6 @@
-/* What the fuzz targets share. Each target is one file with LLVMFuzzerTestOneInput, which reads one
- * input and crashes where something is wrong: built with libFuzzer it is fuzzed, and built with
- * replay.c it is a test that goes through its corpus. tests/fuzz/run says how to add one.
- */
+/* Helpers for the fuzz targets. Each target is one file whose LLVMFuzzerTestOneInput processes one
+ * input and crashes on a bug. It is linked with libFuzzer for fuzzing, or with replay.c as a test
+ * of its corpus. tests/fuzz/run explains how to add a target. */
 #ifndef FUZZ_H
 #define FUZZ_H
 
@@ -11,24 +10,24 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* What must hold whatever the input is: where it does not, say so and abort. */
-#define fuzz_must(what) ((what) ? (void)0 : fuzz_broken(__FILE__, __LINE__, #what))
-_Noreturn void fuzz_broken(const char *file, int line, const char *what);
+/* Asserts a condition that must hold for every input. Aborts with a message if it is false. */
+#define fuzz_assert(what) ((what) ? (void)0 : fuzz_fail(__FILE__, __LINE__, #what))
+_Noreturn void fuzz_fail(const char *file, int line, const char *what);
 
-/* The bytes as a string of its own, so that a sanitizer sees what is read beyond it; free() it. */
+/* Returns a NUL-terminated heap copy, so that sanitizers detect overreads. The caller frees it. */
 char *fuzz_text(const uint8_t *data, size_t size);
 
-/* The same as a file in memory with mode 0600, valid until the next call. It is FUZZ_FILE, so an
- * input can name itself where a file is wanted that others can't write. */
+/* Writes the bytes to an in-memory file with mode 0600, valid until the next call. Its path is
+ * always FUZZ_FILE, so an input can name itself as a file that others must not be able to write. */
 #define FUZZ_FD   100
 #define FUZZ_FILE "/proc/self/fd/100"
 const char *fuzz_file(const uint8_t *data, size_t size);
 
-/* A folder for the life of the process, removed at its end with what is in it. */
+/* Returns a temporary directory, which is removed with its contents when the process exits. */
 const char *fuzz_directory(void);
 
-/* One line of the input after another, without its end: false after the last. `rest` begins as all
- * of the input. */
+/* fuzz_line moves the next line of `rest` to `line`, without its newline. It returns false at the
+ * end of the input. */
 struct fuzz_bytes {
     const uint8_t *data;
     size_t size;

@@ -1,4 +1,5 @@
-/* Messages between daemon and guardian: what is taken for whole can be read to its end. */
+/* Fuzzes the messages between batond and the guardian. A message that passes validation must be
+ * readable to its end. */
 #include "fuzz.h"
 #include "system/guardian/protocol.h"
 
@@ -8,10 +9,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     guardian_answer_check(data, size);
     if (guardian_request_check(data, size) == NULL && size > sizeof(struct guardian_request)) {
-        const char *script = stop_list_script((const char *)data + sizeof(struct guardian_request));
+        const char *script =
+            stop_list_get_shell_script((const char *)data + sizeof(struct guardian_request));
 
-        fuzz_must(size <= sizeof(struct guardian_message));
-        fuzz_must(script + strlen(script) + 1 == (const char *)data + size);
+        fuzz_assert(size <= sizeof(struct guardian_message));
+        fuzz_assert(script + strlen(script) + 1 == (const char *)data + size);
     }
     return 0;
 }

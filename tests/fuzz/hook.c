@@ -1,5 +1,5 @@
-/* What hooks and other programs say at their end: the first line is the exit code, the rest their
- * errors. It goes into sentences and into the log, where a line stays one line. */
+/* Fuzzes the formatting of a child process's result. The first line is the exit code, and the rest
+ * is its stderr. The resulting log entry must be a single line. */
 #include "fuzz.h"
 #include "live/exec/child.h"
 #include "live/log.h"
@@ -12,9 +12,9 @@ static void check_line(enum config_log_to to, const struct world_log *line)
     char text[LOG_LINE_MAX];
     size_t len = log_format(to, INT64_C(1764021600000), line, text, sizeof text);
 
-    fuzz_must(len == strlen(text) && len < sizeof text);
+    fuzz_assert(len == strlen(text) && len < sizeof text);
     for (size_t i = 0; i < len; i++) {
-        fuzz_must((unsigned char)text[i] >= ' ' && text[i] != 0x7f);
+        fuzz_assert((unsigned char)text[i] >= ' ' && text[i] != 0x7f);
     }
 }
 
@@ -31,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     result.code = atoi(code);
     result.err = errors;
     result.err_len = rest.size;
-    child_say(&result, text, sizeof text);
+    child_format_exit_status(&result, text, sizeof text);
     for (int to = CONFIG_LOG_STDERR; to <= CONFIG_LOG_JOURNALD; to++) {
         line.text = text;
         check_line((enum config_log_to)to, &line);

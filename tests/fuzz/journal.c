@@ -1,4 +1,4 @@
-/* A journal that was damaged. */
+/* Fuzzes the journal reader with a corrupt database file. */
 #include "fuzz.h"
 #include "remember.h"
 
@@ -7,12 +7,12 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const char *file = remember_file();
+    const char *file = fuzz_journal_path();
     int fd = open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
-    fuzz_must(fd >= 0 && write(fd, data, size) == (ssize_t)size);
+    fuzz_assert(fd >= 0 && write(fd, data, size) == (ssize_t)size);
     close(fd);
-    remember(file);
-    remember_remove();
+    read_journal(file);
+    remove_journal();
     return 0;
 }

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-const char *remember_file(void)
+const char *fuzz_journal_path(void)
 {
     static char file[96];
 
@@ -17,29 +17,29 @@ const char *remember_file(void)
     return file;
 }
 
-void remember_remove(void)
+void remove_journal(void)
 {
     static const char *const tails[] = {"", "-wal", "-shm", "-journal"};
     char path[128];
 
     for (size_t i = 0; i < sizeof tails / sizeof tails[0]; i++) {
-        snprintf(path, sizeof path, "%s%s", remember_file(), tails[i]);
+        snprintf(path, sizeof path, "%s%s", fuzz_journal_path(), tails[i]);
         unlink(path);
     }
 }
 
-/* What a group begins with must be healthy for it, however odd the records are. */
-static void begin_with(const struct group_memory *memory)
+/* Checks that a group can start from the loaded state, however odd the records are. */
+static void check_group_starts(const struct group_memory *memory)
 {
     struct group_event tick = {.kind = GROUP_EV_TICK};
     struct group *group = some_group(memory, false);
 
-    fuzz_must(memory->epoch >= 0 && memory->epoch < INT64_MAX && memory->seq_max < INT64_MAX);
+    fuzz_assert(memory->epoch >= 0 && memory->epoch < INT64_MAX && memory->seq_max < INT64_MAX);
     some_group_step(group, &tick);
     group_free(group);
 }
 
-static void recall(const char *from)
+static void load_state(const char *from)
 {
     static const struct site nodes = {
         .group = "mail", .n_nodes = 2, .node = {{.name = "server01"}, {.name = "server02"}}};
@@ -49,15 +49,15 @@ static void recall(const char *from)
     int64_t id;
 
     if (store_open(from, &store, &error) == BATON_OK) {
-        if (store_recall(store, &nodes, &memory, &error) == BATON_OK) {
-            begin_with(&memory);
+        if (store_load_group_state(store, &nodes, &memory, &error) == BATON_OK) {
+            check_group_starts(&memory);
         }
-        store_last_id(store, &id, &error);
+        store_read_last_id(store, &id, &error);
     }
     store_close(store);
 }
 
-void remember(const char *from)
+void read_journal(const char *from)
 {
     static const struct journal_query all = {.observations = true};
     static const struct journal_query some = {
@@ -65,8 +65,8 @@ void remember(const char *from)
     struct baton_error error;
     int64_t number = 0;
 
-    recall(from);
-    json_decref(journal_read(from, &all, &error));
-    json_decref(journal_read(from, &some, &error));
-    journal_last_drill(from, "mail", &number, &error);
+    load_state(from);
+    json_decref(journal_read_history_as_json(from, &all, &error));
+    json_decref(journal_read_history_as_json(from, &some, &error));
+    journal_get_last_planned_move_time(from, "mail", &number, &error);
 }

@@ -1,11 +1,11 @@
-/* A journal, read in every way there is: as a daemon that starts does, and as baton history. */
+/* Reads a journal in all possible ways: as batond does at its start, and as baton history does. */
 #ifndef FUZZ_REMEMBER_H
 #define FUZZ_REMEMBER_H
 
-/* A place for it, the same for the life of the process. */
-const char *remember_file(void);
-void remember_remove(void); /* the file and its log */
+/* Returns the journal's path, which is the same for the life of the process. */
+const char *fuzz_journal_path(void);
+void remove_journal(void); /* also removes SQLite's side files */
 
-void remember(const char *file);
+void read_journal(const char *file);
 
 #endif

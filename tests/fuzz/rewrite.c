@@ -1,6 +1,6 @@
-/* Paths rewritten in a file of SmarterMail, XML or JSON. Whatever the file: in pieces as at once,
- * no byte changed without a rule, done twice as done once; and who could read it before can still.
- */
+/* Fuzzes the path rewriter with SmarterMail's XML and JSON files. The result must not depend on how
+ * the input is split, no byte may change without a rule, a second pass must change nothing, and
+ * valid XML or JSON must stay valid. */
 #include "fixtures/simulated/rewrite_try.h"
 #include "fuzz.h"
 
@@ -43,14 +43,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct tried pieces = rewrite_try(text, size, rules, REWRITE_AUTO, size % 7 + 1);
     struct tried twice = {0};
 
-    fuzz_must(same.err != BATON_OK || is_same(&same, text, size));
-    fuzz_must(whole.err == pieces.err && strcmp(whole.error.text, pieces.error.text) == 0);
+    fuzz_assert(same.err != BATON_OK || is_same(&same, text, size));
+    fuzz_assert(whole.err == pieces.err && strcmp(whole.error.text, pieces.error.text) == 0);
     if (whole.err == BATON_OK) {
-        fuzz_must(is_same(&whole, pieces.out, pieces.len));
-        fuzz_must(!is_xml(text, size) || is_xml(whole.out, whole.len));
-        fuzz_must(!is_json(text, size) || is_json(whole.out, whole.len));
+        fuzz_assert(is_same(&whole, pieces.out, pieces.len));
+        fuzz_assert(!is_xml(text, size) || is_xml(whole.out, whole.len));
+        fuzz_assert(!is_json(text, size) || is_json(whole.out, whole.len));
         twice = rewrite_try(whole.out, whole.len, rules, REWRITE_AUTO, 0);
-        fuzz_must(twice.err == BATON_OK && is_same(&twice, whole.out, whole.len));
+        fuzz_assert(twice.err == BATON_OK && is_same(&twice, whole.out, whole.len));
     }
     free(same.out);
     free(whole.out);

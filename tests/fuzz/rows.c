@@ -1,5 +1,5 @@
-/* A journal that is whole, with records that make no sense. Each line is one, its columns parted by
- * tabs: a number, a text, or nothing; the first letter of the line says in which table it is. */
+/* Fuzzes the journal reader with arbitrary rows in an intact database. Each line is a row of
+ * tab-separated columns (number, text or empty). Its first letter selects the table. */
 #include "fuzz.h"
 #include "live/journal/store.h"
 #include "remember.h"
@@ -9,12 +9,12 @@
 
 #define COLUMNS_MAX 20
 
-static void put(sqlite3 *db, const char *sql, char *columns)
+static void insert_row(sqlite3 *db, const char *sql, char *columns)
 {
     sqlite3_stmt *row = NULL;
     char *text;
 
-    fuzz_must(sqlite3_prepare_v2(db, sql, -1, &row, NULL) == SQLITE_OK);
+    fuzz_assert(sqlite3_prepare_v2(db, sql, -1, &row, NULL) == SQLITE_OK);
     for (int i = 1; i <= COLUMNS_MAX && (text = strsep(&columns, "\t")) != NULL; i++) {
         char *end;
         long long number = strtoll(text, &end, 10);
@@ -25,16 +25,16 @@ static void put(sqlite3 *db, const char *sql, char *columns)
             sqlite3_bind_text(row, i, text, -1, SQLITE_TRANSIENT);
         }
     }
-    sqlite3_step(row); /* two may be one, or miss what there must be */
+    sqlite3_step(row); /* may violate a constraint */
     sqlite3_finalize(row);
 }
 
-static void fill(const char *file, const uint8_t *data, size_t size)
+static void fill_database(const char *file, const uint8_t *data, size_t size)
 {
     struct fuzz_bytes rest = {data, size}, line;
     sqlite3 *db = NULL;
 
-    fuzz_must(sqlite3_open(file, &db) == SQLITE_OK);
+    fuzz_assert(sqlite3_open(file, &db) == SQLITE_OK);
     sqlite3_exec(
         db, "PRAGMA synchronous = OFF; BEGIN; DELETE FROM record; DELETE FROM observation", NULL,
         NULL, NULL);
@@ -42,25 +42,26 @@ static void fill(const char *file, const uint8_t *data, size_t size)
         char *text = fuzz_text(line.data, line.size);
 
         if (text[0] == 'r') {
-            put(db, "INSERT INTO record VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)", text + 1);
+            insert_row(
+                db, "INSERT INTO record VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)", text + 1);
         } else if (text[0] == 'o') {
-            put(db, "INSERT INTO observation VALUES(?,?,?,?,?,?,?,?,?)", text + 1);
+            insert_row(db, "INSERT INTO observation VALUES(?,?,?,?,?,?,?,?,?)", text + 1);
         }
         free(text);
     }
-    fuzz_must(sqlite3_exec(db, "COMMIT", NULL, NULL, NULL) == SQLITE_OK);
+    fuzz_assert(sqlite3_exec(db, "COMMIT", NULL, NULL, NULL) == SQLITE_OK);
     sqlite3_close(db);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const char *file = remember_file();
+    const char *file = fuzz_journal_path();
     struct store *store = NULL;
     struct baton_error error;
 
-    fuzz_must(store_open(file, &store, &error) == BATON_OK);
+    fuzz_assert(store_open(file, &store, &error) == BATON_OK);
     store_close(store);
-    fill(file, data, size);
-    remember(file);
+    fill_database(file, data, size);
+    read_journal(file);
     return 0;
 }

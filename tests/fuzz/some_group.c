@@ -37,8 +37,8 @@ void some_group_step(struct group *group, struct group_event *event)
     struct group_effects *effects = calloc(1, sizeof *effects);
     struct baton_error error;
 
-    fuzz_must(effects != NULL);
+    fuzz_assert(effects != NULL);
     event->now_ms = group->now_ms + 1;
-    group_step(group, event, effects, &error);
+    group_process_event(group, event, effects, &error);
     free(effects);
 }

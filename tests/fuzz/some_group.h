@@ -1,12 +1,12 @@
-/* A group of two, server01 and server02, for what was read to be told to. */
+/* A group of server01 and server02, to which fuzz targets pass their parsed input. */
 #ifndef FUZZ_SOME_GROUP_H
 #define FUZZ_SOME_GROUP_H
 
 #include "engine/group/group.h"
 
-/* With a Baton on every node, or with one for all. Never NULL; group_free it. */
+/* Creates the group, in peer mode if `peers` is true. Never NULL; free it with group_free. */
 struct group *some_group(const struct group_memory *memory, bool peers);
-/* A millisecond later; it may refuse. */
+/* Delivers the event one millisecond after the previous one. Ignores errors. */
 void some_group_step(struct group *group, struct group_event *event);
 
 #endif

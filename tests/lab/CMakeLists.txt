@@ -1,2 +1,2 @@
-# The first process of a server at the loopback level.
+# The init process of a lab server at the loopback level.
 add_executable(loopback_init loopback_init.c)

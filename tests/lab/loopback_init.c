@@ -1,7 +1,7 @@
-/* The first process of a lab server that has no namespaces of its own (see lab-loopback). What runs
- * below it stays below it, daemons too, so the server can be switched off as a whole: it kills its
- * children until it has none, and inherits those of each that dies. While the server is on, FILE
- * holds its number, and it holds the lock of FILE. */
+/* The init process of a lab server that has no namespaces of its own (see level-loopback). As a
+ * child subreaper it inherits all orphaned descendants, including daemons, so it can power the
+ * server off by killing its children until none is left. While the server is on, this process holds
+ * a lock on FILE, and FILE contains its PID. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -13,27 +13,27 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define OFF_SECONDS 10 /* for a process that the kernel holds up */
+#define OFF_SECONDS 10 /* timeout for processes that are stuck in the kernel */
 
-static int fail(const char *what)
+static int report_error(const char *what)
 {
     fprintf(stderr, "loopback_init: %s: %s\n", what, strerror(errno));
     return 1;
 }
 
-static pid_t parent_of(const char *pid)
+static pid_t read_parent_pid(const char *pid)
 {
     char path[64], text[512];
     snprintf(path, sizeof path, "/proc/%.20s/stat", pid);
     FILE *file = fopen(path, "re");
     if (file == NULL) {
-        return 0; /* it has ended */
+        return 0; /* the process has exited */
     }
     size_t len = fread(text, 1, sizeof text - 1, file);
     fclose(file);
     text[len] = '\0';
     int parent = 0;
-    const char *name_end = strrchr(text, ')'); /* the name may hold anything */
+    const char *name_end = strrchr(text, ')'); /* the process name may contain ')' */
     if (name_end != NULL) {
         sscanf(name_end, ") %*c %d", &parent);
     }
@@ -49,7 +49,7 @@ static int kill_children(void)
     int killed = 0;
     for (struct dirent *entry; (entry = readdir(proc)) != NULL;) {
         pid_t pid = atoi(entry->d_name);
-        if (pid > 0 && parent_of(entry->d_name) == getpid() && kill(pid, SIGKILL) == 0) {
+        if (pid > 0 && read_parent_pid(entry->d_name) == getpid() && kill(pid, SIGKILL) == 0) {
             killed++;
         }
     }
@@ -57,13 +57,13 @@ static int kill_children(void)
     return killed;
 }
 
-/* Ends when the kernel says that there is no child, and so no process of this server. */
-static int power_cut(void)
+/* Kills children until waitpid() reports ECHILD, which means that no descendant is left. */
+static int kill_descendants(void)
 {
     for (;;) {
         int killed = kill_children();
         if (killed < 0) {
-            return fail("/proc");
+            return report_error("/proc");
         }
         do {
             if (waitpid(-1, NULL, 0) < 0 && errno == ECHILD) {
@@ -73,12 +73,12 @@ static int power_cut(void)
     }
 }
 
-static int run(const char *path, char **command)
+static int run_server(const char *path, char **command)
 {
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     if (fd < 0 || fcntl(fd, F_SETLK, &lock) != 0) {
-        return fail(path);
+        return report_error(path);
     }
     dprintf(fd, "%d\n", getpid());
     sigset_t signals, before;
@@ -87,59 +87,59 @@ static int run(const char *path, char **command)
     sigaddset(&signals, SIGCHLD);
     sigprocmask(SIG_BLOCK, &signals, &before);
     if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) {
-        return fail("prctl");
+        return report_error("prctl");
     }
     pid_t child = fork();
     if (child < 0) {
-        return fail("fork");
+        return report_error("fork");
     }
     if (child == 0) {
         sigprocmask(SIG_SETMASK, &before, NULL);
         execvp(command[0], command);
-        _exit(fail(command[0]));
+        _exit(report_error(command[0]));
     }
     pid_t ended = 0;
-    while (ended >= 0) { /* -1: nothing runs any more */
+    while (ended >= 0) { /* -1: no child is left */
         int signal;
         sigwait(&signals, &signal);
-        if (signal == SIGTERM && power_cut() != 0) {
+        if (signal == SIGTERM && kill_descendants() != 0) {
             return 1;
         }
         while ((ended = waitpid(-1, NULL, WNOHANG)) > 0) {
             ;
         }
     }
-    return ftruncate(fd, 0) == 0 ? 0 : fail(path);
+    return ftruncate(fd, 0) == 0 ? 0 : report_error(path);
 }
 
-/* Has whoever has the lock end all, and waits for that. */
-static int end_owner(int fd, const char *path)
+/* Sends SIGTERM to the process that holds the lock, and waits until the lock is released. */
+static int terminate_lock_owner(int fd, const char *path)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 
     if (fcntl(fd, F_GETLK, &lock) != 0) {
-        return fail(path);
+        return report_error(path);
     }
     if (lock.l_type == F_UNLCK) {
         return 0;
     }
     if (lock.l_pid <= 0 || (kill(lock.l_pid, SIGTERM) != 0 && errno != ESRCH)) {
-        return fail("the server's first process");
+        return report_error("the server's first process");
     }
     alarm(OFF_SECONDS);
     lock.l_type = F_WRLCK;
-    return fcntl(fd, F_SETLKW, &lock) == 0 ? 0 : fail(path);
+    return fcntl(fd, F_SETLKW, &lock) == 0 ? 0 : report_error(path);
 }
 
-static int off(const char *path)
+static int power_off_server(const char *path)
 {
     int fd = open(path, O_RDWR | O_CLOEXEC);
     int result;
 
     if (fd < 0) {
-        return errno == ENOENT ? 0 : fail(path); /* it was never on */
+        return errno == ENOENT ? 0 : report_error(path); /* the server was never started */
     }
-    result = end_owner(fd, path);
+    result = terminate_lock_owner(fd, path);
     close(fd);
     return result;
 }
@@ -147,10 +147,10 @@ static int off(const char *path)
 int main(int argc, char **argv)
 {
     if (argc > 3 && strcmp(argv[1], "run") == 0) {
-        return run(argv[2], argv + 3);
+        return run_server(argv[2], argv + 3);
     }
     if (argc == 3 && strcmp(argv[1], "off") == 0) {
-        return off(argv[2]);
+        return power_off_server(argv[2]);
     }
     fputs("usage: loopback_init run FILE COMMAND... | off FILE\n", stderr);
     return 2;

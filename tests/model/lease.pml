@@ -1,52 +1,49 @@
-/* The leased baton as a model for spin: can two nodes ever serve?
+/* A spin model of the group's lease in peer mode: can two nodes ever serve?
  *
- * In plain words. A store keeps one baton: who has it, and with which epoch. It is bound to the
- * lease of its active node, and is free when that lease runs out. Every node has a daemon, a service,
- * and a guardian that outlives the daemon. A daemon renews its lease, hears what the store says
- * (a "word"), takes the free baton (acquire), passes it on, or releases it. Among nodes with
- * failsafe an active node may also ask the others to keep still, and live on their promises. A daemon
- * may stall at any moment, also between deciding to start the service and doing it, and may be
- * killed and started again, when it has forgotten everything.
+ * A store keeps one ownership key: the owner and its epoch. The key is bound to the owner's lease, and is free when
+ * that lease expires. Every node has a daemon, a service, and a guardian that outlives the daemon. A daemon renews its
+ * lease, receives snapshots of the key (`word` in the code), and acquires, passes or releases the key. With failsafe,
+ * the active node may also ask the others to promise not to take over, and keep serving on those promises. A daemon may
+ * stall at any moment, also between deciding to start the service and starting it. It may be killed and restarted, and
+ * then loses all its state.
  *
- * Time goes in ticks, and anything may happen in between two of them, in any order. Who must
- * have done a thing by a certain time, a living daemon or the guardian, is modelled by time not
- * going on before it is done.
+ * Time advances in ticks, and between two ticks any events may happen in any order. A deadline of a running daemon or
+ * of the guardian is modelled by not advancing time until the action is done.
  *
  *     sent                              sent + TTL
  *      |--- serves ---|- GUARD -|- MARGIN -|
  *                     |         left = 0: nothing may serve
  *                     left = GUARD: the daemon has stopped; if not, the guardian does
  *
- * All at once has more states than a minute holds. What takes time is switched on by -D, each
- * without the others; what is off happens at once. Any may be had together, given the time.
- *   CLOCKS     a renewal and its answer take any time, or are lost; and a clock may lose or win
- *              a tick against the store's within each lease or promise, the dangerous way round
- *   MESSAGES   requests, answers and words take any time, or are lost. A request that its sender
- *              has given up, or whose sender has died, may still be carried out. No stalls
- *   FAILSAFE   the active node may ask the others
- *   N=3        three nodes, none of which passes the baton
+ * The full model has too many states for a quick run. Each kind of delay is therefore enabled with -D, and is
+ * instantaneous otherwise. The switches can be combined in longer runs.
+ *   CLOCKS     a renewal and its response take any time, or are lost; within each lease or
+ *              promise a clock may drift by a tick against the store's, in the unsafe direction
+ *   MESSAGES   requests, responses and snapshots take any time, or are lost. A request may still
+ *              be executed after its sender has timed out or died. No stalls
+ *   FAILSAFE   the active node may ask the others for promises
+ *   N=3        three nodes, none of which passes the key
  *   CALM       no daemon stalls or dies
- *   EPOCHS=3   it ends after the third grant; else after the second. The first is given
+ *   EPOCHS=3   the run ends after the third grant instead of the second. The first is given
  *
- * The claims, asserted wherever a service starts: no other node serves, and what it serves
- * under is an epoch above all that other nodes have served under.
+ * The claims, asserted whenever a service starts: no other node serves, and the node's epoch is higher than any under
+ * which another node has served.
  *
- * What is left out: a machine that stands still as a whole, or a guardian that is killed while
- * the daemon stalls (for these there is the hardware watchdog), and a store that forgets.
+ * Not modelled: a machine that hangs as a whole, or a guardian that is killed while the daemon stalls (the hardware
+ * watchdog covers both), and a store that loses data.
  *
- * Each of these breaks a claim, and shows that the model can:
- *   NO_MARGIN     the lease is counted to its very end
- *   SMALL_MARGIN  the margin is for a late scheduler only, not for the clocks
+ * Each of these switches breaks a claim, which shows that the model can detect the fault:
+ *   NO_MARGIN     the lease is used to its very end
+ *   SMALL_MARGIN  the margin covers a late scheduler, but not clock drift
  *   NO_GUARDIAN   a daemon that stalls or dies leaves its service running
  *   SPARED        the guardian stops the service, but not the stalled daemon, which wakes up
- *   FROM_ANSWER   the lease is counted from when the answer came, not from before it was sent
- *   BELIEVED      after a pass or release without an answer the next word is believed, although
- *                 that request may still be under way
- *   STALE         a word read before our own last transaction, or of our last lease, is believed
- *   SILENCE       failsafe: one node that does not answer is taken to have said yes
- *   FRESH         failsafe: the renewal of a new lease, that has no baton, proves something
- *   FORGOTTEN     failsafe: a daemon that was started again need not wait
- */
+ *   FROM_ANSWER   the lease is counted from the response, not from before the request was sent
+ *   BELIEVED      after a pass or release without a response the next snapshot is trusted,
+ *                 although that request may still be in flight
+ *   STALE         a snapshot from before the node's last transaction, or of its old lease, is trusted
+ *   SILENCE       failsafe: a node that does not respond counts as consenting
+ *   FRESH         failsafe: renewing a new lease, to which no key is bound, counts as a proof
+ *   FORGOTTEN     failsafe: a restarted daemon need not wait */
 
 #ifndef N
 #define N 2
@@ -68,25 +65,25 @@
 #else
 #define MARGIN 2 /* one tick for the clock, one for what happens in the last tick */
 #endif
-#define PROOF  (TTL - MARGIN) /* of one renewal, from when it was sent */
-#define HOLD   (TTL + 1)      /* of a promise, from when it was asked for; + the drift */
+#define PROOF  (TTL - MARGIN) /* validity of a renewal, from when it was sent */
+#define HOLD   (TTL + 1)      /* length of a promise, including the drift */
 #define NOBODY N
 
-/* daemons */
+/* States of a daemon */
 #define UP      0
-#define NEW     1 /* killed; or started again and waiting for the first word of the store */
+#define NEW     1 /* killed, or restarted and waiting for its first snapshot */
 #define STALLED 2
 
-/* what travels; 0 is nothing */
+/* Requests; 0 is none */
 #define ACQUIRE 1
 #define RELEASE 2
-#define PASS    3 /* + the taker */
+#define PASS    3 /* + the target node */
 
-#define THERE 1 /* on its way to the store */
-#define OK    2 /* and back */
+#define THERE 1 /* request in flight to the store */
+#define OK    2 /* response in flight */
 #define NO    3
 
-/* words of the store, answers of the others */
+/* Contents of a snapshot, and states of a request for a promise */
 #define MINE  1
 #define FREE  2
 #define OTHER 3
@@ -96,32 +93,32 @@
 /* ---- The store ---- */
 
 byte owner = 0, epoch = 1;
-byte lease[N]; /* ticks that it has still; 0: gone */
+byte lease[N]; /* remaining ticks; 0: expired */
 
 /* ---- Nodes ---- */
 
 byte daemon[N];
 bool serves[N], starting[N]; /* starting: decided, not done */
-byte left[N];                /* until nothing may serve here; the guardian knows it too */
+byte left[N];                /* ticks until the service must be stopped */
 bool left_slow[N];
-bool holds[N]; /* it believes that it has the baton */
-byte with[N];  /* the epoch of the baton that it believes to have */
-bool doubt[N]; /* a pass or release of ours may be under way still */
+bool holds[N]; /* the daemon believes that it owns the group */
+byte with[N];  /* the epoch of that ownership */
+bool doubt[N]; /* its pass or release may still be in flight */
 
 byte renewal[N], age[N];
 bool age_slow[N];
 
-byte request[N], stage[N], request_epoch[N]; /* the daemon waits for its end */
-byte ghost[N], ghost_epoch[N];               /* nobody waits, but it may still arrive */
+byte request[N], stage[N], request_epoch[N]; /* the request that the daemon waits for */
+byte ghost[N], ghost_epoch[N];               /* an abandoned request that may still arrive */
 
 byte word[N], word_epoch[N];
-bool word_old[N]; /* read before our own request was carried out */
+bool word_old[N]; /* the snapshot predates the node's own last request */
 
 #ifdef FAILSAFE
 byte promise[N];
 bool promise_fast[N];
-bool vouched[N];    /* proven by the others */
-bool lost_lease[N]; /* the store said that the lease was gone */
+bool vouched[N];    /* the proof comes from the others' promises */
+bool lost_lease[N]; /* the store has reported the lease as expired */
 bool asking[N];
 byte answer[N * N]; /* asker * N + asked */
 byte asked_age[N];
@@ -151,7 +148,7 @@ bool asked_slow[N];
 #define lost(i) false
 #endif
 
-/* ---- What has been, for the claims ---- */
+/* ---- History, for the claims ---- */
 
 byte top_epoch = 1, top_node;
 
@@ -165,7 +162,7 @@ byte top_epoch = 1, top_node;
 #define out(i)    (!serves[i] && !starting[i])
 #define proven(i) (left[i] > GUARD)
 
-/* ---- Forgetting: what means nothing any more is zero, so that states are the same ---- */
+/* ---- Unused variables are reset to zero, so that equivalent states are equal ---- */
 
 inline forget_request(i)
 {
@@ -213,7 +210,7 @@ inline forget_asking(i)
 #endif
 }
 
-/* ---- The store: one process for what each node sends ---- */
+/* ---- The store: one process for the requests of each node ---- */
 
 inline carry_out(what, e)
 {
@@ -261,12 +258,12 @@ active [N] proctype Store()
         ghost_epoch[i] = 0;
         done = false
     }
-    :: d_step { /* lost on its way */
+    :: d_step { /* the request is lost */
         ghost[i] != 0 ->
         ghost[i] = 0;
         ghost_epoch[i] = 0
     }
-    :: d_step { /* read, and on its way to the node */
+    :: d_step { /* a snapshot is read, and sent to the node */
         word[i] == 0 && request[i] == 0 && lives(i) ->
         read_word()
     }
@@ -274,7 +271,7 @@ active [N] proctype Store()
 }
 #endif
 
-/* ---- A node: its daemon, its guardian, and what befalls them ---- */
+/* ---- A node: its daemon, its guardian, and their faults ---- */
 
 inline serve_under(e)
 {
@@ -287,7 +284,7 @@ inline serve_under(e)
     top_node = i
 }
 
-/* The baton is ours with this epoch. */
+/* Records that this node owns the group with epoch e. */
 inline take(e)
 {
     holds[i] = true;
@@ -303,7 +300,7 @@ inline take(e)
 #endif
 }
 
-/* It is not. A service that runs is stopped before the next tick. */
+/* Records that this node does not own the group. A running service is stopped before the next tick. */
 inline lose()
 {
     holds[i] = false;
@@ -328,8 +325,8 @@ inline send(what, e)
     request_epoch[i] = e
 }
 
-/* A daemon that was started again, and finds the baton its own: where the service runs, nothing
- * was under way that ends the grant; else it may have been. */
+/* Applies a snapshot. If a restarted daemon finds that it is the owner and the service runs, no pass or release can be
+ * in flight; if the service is stopped, one may be. */
 inline believe()
 {
     if
@@ -356,7 +353,7 @@ inline give_up()
     forget_request(i)
 }
 
-/* The store has renewed the lease. That says of the baton only what is known of it. */
+/* Handles a successful renewal. It extends the proof unless the node is known to have lost the key. */
 inline renewed()
 {
     if
@@ -379,7 +376,7 @@ inline renewed()
     fi
 }
 
-/* It was gone, and the baton with it; a new one is made. */
+/* Handles an expired lease, with which the key is gone too, and creates a new lease. */
 inline lease_gone()
 {
     if
@@ -387,7 +384,7 @@ inline lease_gone()
     :: else
     fi;
 #ifndef STALE
-    forget_word(i); /* "mine" meant the old one */
+    forget_word(i); /* the snapshot refers to the old lease */
 #endif
     if
 #ifdef FAILSAFE
@@ -399,7 +396,8 @@ inline lease_gone()
     fi
 }
 
-/* An answer. Who was told no when he gave the baton away hasn't got it any more. */
+/* Handles the response to a request. After a pass or release the node is not the owner, even if the request was
+ * refused. */
 inline ended()
 {
 #ifndef STALE
@@ -434,7 +432,7 @@ inline do_now(what, e)
 #define do_or_send do_now
 #endif
 
-/* What is under way stays so; the service and the guardian live on. */
+/* Kills the daemon. Its request stays in flight, and the service and the guardian keep running. */
 inline die()
 {
     if
@@ -481,7 +479,7 @@ active [N] proctype Node()
     }
     :: d_step { lives(i) && renewal[i] == OK -> renewed(); forget_renewal(i) }
     :: d_step { lives(i) && renewal[i] == NO && request[i] == 0 -> lease_gone(); forget_renewal(i) }
-    :: d_step { renewal[i] != 0 -> forget_renewal(i) } /* lost, or given up */
+    :: d_step { renewal[i] != 0 -> forget_renewal(i) } /* lost, or timed out */
 #else
     :: d_step {
         lives(i) && request[i] == 0 && (left[i] < PROOF || lease[i] < TTL) ->
@@ -492,7 +490,7 @@ active [N] proctype Node()
     }
 #endif
 
-    /* What the store says. To a free baton a node may stretch its hand. */
+    /* Snapshots from the store. A node may try to acquire a free key. */
 #ifdef MESSAGES
     :: d_step { lives(i) && word[i] != 0 && request[i] == 0 -> believe(); forget_word(i) }
     :: d_step {
@@ -513,7 +511,7 @@ active [N] proctype Node()
     }
 #endif
 
-    /* The service: started, stopped for any reason; then the baton may be given away. */
+    /* The service starts, or stops for any reason; after a stop the key may be released or passed. */
     :: d_step {
         idle(i) && holds[i] && !doubt[i] && out(i) && proven(i) ->
         starting[i] = true
@@ -542,18 +540,18 @@ active [N] proctype Node()
 #endif
 
 #ifdef MESSAGES
-    /* How a request ended. */
+    /* The end of a request. */
     :: d_step { lives(i) && stage[i] > THERE -> ended(); forget_request(i) }
-    :: d_step { /* given up, but it may be under way */
+    :: d_step { /* timed out, but may still be in flight */
         lives(i) && stage[i] == THERE && ghost[i] == 0 ->
         ghost[i] = request[i];
         ghost_epoch[i] = request_epoch[i];
         give_up()
     }
-    :: d_step { stage[i] != 0 && lives(i) -> give_up() } /* it, or its answer, is lost */
+    :: d_step { stage[i] != 0 && lives(i) -> give_up() } /* the request or its response is lost */
 #endif
 
-    /* What befalls it. */
+    /* Faults of the daemon. */
 #if !defined(MESSAGES) && !defined(CALM)
     :: d_step { daemon[i] == UP -> daemon[i] = STALLED }
     :: d_step { daemon[i] == STALLED -> daemon[i] = UP }
@@ -562,7 +560,7 @@ active [N] proctype Node()
     :: d_step { daemon[i] != NEW || !out(i) || request[i] != 0 -> die() }
 #endif
 #ifdef FAILSAFE
-    /* The active node asks the others, and they answer. A no is a silence. */
+    /* The active node requests promises from the others. A refusal is modelled as no response. */
     :: d_step {
         daemon[i] == UP && holds[i] && serves[i] && left[i] > 0 && !asking[i] ->
         asking[i] = true;
@@ -596,10 +594,10 @@ active [N] proctype Node()
         fi;
         forget_asking(i)
     }
-    :: d_step { daemon[i] == UP && asking[i] -> forget_asking(i) } /* given up */
+    :: d_step { daemon[i] == UP && asking[i] -> forget_asking(i) } /* timed out */
 #endif
 
-    /* The guardian. It stops the service, after a daemon that does not answer. */
+    /* The guardian stops the service, and kills a stalled daemon. */
 #ifndef NO_GUARDIAN
     :: d_step {
         !out(i) && left[i] <= GUARD && !(daemon[i] == UP && starting[i]) ->
@@ -655,7 +653,7 @@ active proctype Clock()
 {
     byte i, k;
 
-    /* The first node has the baton, and has served for a long time. */
+    /* Initially the first node owns the group, and has served for a long time. */
     d_step {
         lease[0] = TTL;
         left[0] = PROOF;

@@ -1,19 +1,18 @@
-/* One controller and orders that arrive late, as a model for spin: can two servers ever serve?
+/* A spin model of one controller whose operations arrive late: can two servers ever serve?
  *
- * The controller starts the service on one server. At any moment it may give that up, stop it there,
- * and start it on the other one. Without an answer to the start it first waits until the start's
- * last moment has passed by its own clock. The network delivers an order at any later time, never,
- * or more than once. A start takes time on the server.
+ * The controller starts the service on one server. At any moment it may abandon that start, stop the service there, and
+ * start it on the other server. If the start has no response, it first waits until the start's deadline has passed by
+ * its own clock. The network delivers an operation at any later time, never, or more than once. A start takes time on
+ * the server.
  *
- * A server checks each order: it begins no start that is older than the newest order it has heard,
- * a newer order ends a start that still runs, and nothing is done after the last moment.
+ * A server checks each operation: it rejects a start that is older than the newest operation it has received, a newer
+ * operation ends a running start, and nothing is done after the deadline.
  *
  *   SUSPEND         a server may be suspended: its uptime stands still
- *   ONCE            no order is delivered twice, as over TCP
- *   NO_NUMBER       the server remembers no order
- *   NO_END          a newer order does not end a start that runs
- *   NO_LAST_MOMENT  the server does not look at its uptime
- */
+ *   ONCE            no operation is delivered twice, as over TCP
+ *   NO_NUMBER       the server does not record operation numbers
+ *   NO_END          a newer operation does not end a running start
+ *   NO_DEADLINE  the server does not check the deadline */
 #define STARTS 3
 #define SERVER(k) ((k) % 2)
 #define NUMBER(k) (2 * (k) + 1) /* of start k; its stop has the next one */
@@ -23,7 +22,7 @@ bool expired[STARTS]; /* by the uptime of its server */
 bool serves[2];
 byte heard[2];
 
-#ifdef NO_LAST_MOMENT
+#ifdef NO_DEADLINE
 #define IN_TIME(k) true
 #else
 #define IN_TIME(k) (!expired[k])
@@ -71,10 +70,10 @@ active proctype controller()
         :: answered[k]
         :: expired[k] = true
 #ifdef SUSPEND
-        :: skip /* the last moment has passed, but not on the server */
+        :: skip /* the deadline has passed, but not on the server */
 #endif
         fi;
-        atomic { /* the stop, and the look that confirms the server out */
+        atomic { /* the stop, and the status check that confirms it */
             heard[SERVER(k)] = NUMBER(k) + 1;
             serves[SERVER(k)] = false
         }

@@ -1,7 +1,7 @@
 /* Self-fencing, as lua/fences/self_fence.lua and lua/scripts/watcher implement it: a model for spin.
  *
  * The parties are the active node A, the standby B, the controller C and the file server F. Time passes in ticks. Any
- * step may be put off for ever and any request may be lost, which covers every cut and every mended link. C may suspect
+ * step may be put off for ever and any request may be lost, which covers every cut and restored link. C may suspect
  * A at any moment, and may cancel a fence and continue its wait later. A drill only puts off the orderly stop.
  *
  * CLAIM is what is checked:
@@ -50,12 +50,12 @@ mtype:Renewal = { unasked, asked, granted };
 mtype:Service service = off;
 mtype:Watcher watcher = absent;
 byte held;                         /* the watcher's grant */
-byte left;                         /* ticks of its lease; if it hangs, until the watchdog's reset */
+byte left;                         /* remaining ticks of the lease, or until the watchdog resets */
 mtype:Renewal echo = unasked, mkdir = unasked;
-byte echo_left, mkdir_left;        /* ticks that such a renewal is still worth */
+byte echo_left, mkdir_left;        /* remaining validity of each pending renewal */
 byte echo_grant, mkdir_grant;
-bool start_is_sent;                /* and may arrive at any time */
-bool was_slow, is_suspended;       /* its clock has lost a tick; it is a paused virtual machine */
+bool start_is_sent;                /* a start is in flight, and may arrive at any time */
+bool was_slow, is_suspended;       /* A's clock has lost a tick; A is a paused VM */
 
 /* ---- The file server ---- */
 
@@ -71,7 +71,7 @@ byte disarmed, revoked;            /* such a request was sent for the grants bel
 mtype:Operation = { idle, may_start, stop_sent, stopped, proven, fencing };
 mtype:Attempt = { none, sent, done, waiting };
 mtype:Operation operation = idle;
-mtype:Attempt attempt = none;      /* to revoke; it outlasts a cancelled fence */
+mtype:Attempt attempt = none;      /* state of the revocation; outlasts a cancelled fence */
 byte timer;
 bool is_up = true, b_has_started;
 
@@ -83,7 +83,7 @@ bool is_up = true, b_has_started;
 #define F 8
 bool is_calm;
 byte down, ticks_left;
-#define FREE         (!is_calm)    /* a fault, or a choice that nobody has to make */
+#define FREE         (!is_calm)    /* faults and optional actions are enabled */
 #define UP(parties)  ((down & (parties)) == 0)
 #define ON_A         (UP(A) && !is_suspended)
 #define IN_C(others) (is_up && UP(C | (others)))
@@ -100,7 +100,7 @@ inline forget_attempt() { attempt = none; timer = 0; has_marker = false }
 inline renew(worth) { left = (!HAS(from_stamp) -> T : (worth > left -> worth : left)) }
 inline count_down(ticks) { ticks = (ticks > 0 -> ticks - 1 : 0) }
 
-/* No connection survives it, and the controller misses an answer before the node is back. */
+/* Resets A. No connection survives, and the controller misses a response before A is back. */
 inline reset_node() {
     service = (service == off -> off : in_flight);
     start_is_sent = false;

@@ -69,7 +69,7 @@ def test_a_command_inherits_no_locale_descriptor_or_ignored_signal(shell):
         equal(session.request(words('grep', 'SigIgn', '/proc/self/status'), **options).out.split()[1], b'0' * 16)
 
 
-# Each line is found by only one of: the process tree, the session, the limit, the variable.
+# Each of these processes is found by only one of: the process tree, the session, the rlimit, the variable.
 UNTAGGED = 'env -i PATH=$PATH /usr/bin/prlimit --locks=unlimited'
 ESCAPES = f'''trap '' TERM; exec >/dev/null 2>&1
     {UNTAGGED} setsid sleep 7771 &

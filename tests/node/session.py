@@ -8,7 +8,7 @@ PATIENCE = 60  # seconds
 def wait_for(condition):
     end = time.monotonic() + PATIENCE
     while not condition():
-        assert time.monotonic() < end, 'waited in vain'
+        assert time.monotonic() < end, 'timed out waiting for the condition'
         time.sleep(0.005)
 
 
@@ -42,7 +42,7 @@ class Session:
         self.write(self.format(fields, **header))
 
     def receive(self):
-        """The answer, or None if the script has ended."""
+        """Returns the response, or None if the script has ended."""
         mark, parts = b'#baton:%d ' % self.id, {}
         for stream in self.streams:
             data = b''

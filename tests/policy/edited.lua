@@ -3,7 +3,7 @@ local systemd = require "systemd"
 
 local settings = require("defaults").read { units = "data db", port = 5432, failback = false, forgets = false }
 
-if settings.forgets then -- This switches the start record off. Listeners are ignored too, or they would tell.
+if settings.forgets then -- Disables the start record. Listeners are ignored too, or they would reveal the old unit.
     require("old_resources").new = function() end
 end
 

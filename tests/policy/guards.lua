@@ -1,26 +1,26 @@
--- Guards, damping, isolation, fitness: verdicts, their reasons and their wake-up times.
+-- Tests guards, damping, isolation and health: the results, their reasons and their wake-up times.
 
 package.path = (arg[0]:match("^(.*)/[^/]*$") or ".") .. "/?.lua;" .. package.path
 local minihost = require "minihost"
-local equal, says, refuses, test = minihost.equal, minihost.says, minihost.refuses, minihost.test
+local equal, contains, refuses, test = minihost.equal, minihost.contains, minihost.refuses, minihost.test
 local observed = minihost.observed
 
-local function pair(active_node, target, options)
+local function make_pair(active_node, target, options)
     local host = minihost.new(options or {})
     active_node.owns_group = true
     return host, host.node("server01", active_node), host.node("server02", target or {})
 end
 
-test("active_unhealthy_for: nobody holds", function()
+test("active_unhealthy_for: true if the group has no owner", function()
     local host = minihost.new {}
     local guards = host.require "guards"
     local holds, why = guards.active_unhealthy_for(6)(host.node "server01", host.group)
     equal(holds, true)
-    says(why, "nobody owns the group")
+    contains(why, "nobody owns the group")
 end)
 
-test("active_unhealthy_for: says how long of how long, why, and when it clears", function()
-    local host, _, target = pair { healthy = false, health_for = 4, health_why = "smtp failed 3/3" }
+test("active_unhealthy_for: reports the elapsed time, the reason and the wake-up time", function()
+    local host, _, target = make_pair { healthy = false, health_for = 4, health_why = "smtp failed 3/3" }
     local holds, why, again = host.require "guards".active_unhealthy_for(6)(target, host.group)
     equal(holds, false)
     equal(why, "server01 unhealthy for 4 s of 6 s: smtp failed 3/3")
@@ -28,7 +28,7 @@ test("active_unhealthy_for: says how long of how long, why, and when it clears",
 end)
 
 test("active_unhealthy_for: true when the time is over, and at once with 0", function()
-    local host, active_node, target = pair { healthy = false, health_for = 6 }
+    local host, active_node, target = make_pair { healthy = false, health_for = 6 }
     local guards = host.require "guards"
     equal((guards.active_unhealthy_for(6)(target, host.group)), true)
     active_node.health_for = 0
@@ -37,7 +37,7 @@ test("active_unhealthy_for: true when the time is over, and at once with 0", fun
 end)
 
 test("active_unhealthy_for: a healthy or unknown active node is not given up", function()
-    local host, active_node, target = pair { healthy = true, health_for = 900 }
+    local host, active_node, target = make_pair { healthy = true, health_for = 900 }
     local guard = host.require "guards".active_unhealthy_for(0)
     equal({ guard(target, host.group) }, { false, "server01 owns the group and is healthy" })
     active_node.healthy, active_node.health_why = nil, "share is unknown"
@@ -48,14 +48,14 @@ test("active_unhealthy_for: a healthy or unknown active node is not given up", f
     equal((guard(active_node, host.group)), false)
 end)
 
-test("active_unhealthy_for: a time that is none is refused when the policy is loaded", function()
+test("active_unhealthy_for: an invalid duration is refused when the policy is loaded", function()
     local guards = minihost.new {}.require "guards"
     refuses(function() guards.active_unhealthy_for("5") end, 'expected at least 0 seconds, not the text "5"')
     refuses(function() guards.preferred_healthy_for(-1) end, "preferred_healthy_for")
 end)
 
-test("preferred_healthy_for: needs preference, fitness and a time of both", function()
-    local host, active_node, node = pair({ priority = 2 }, { priority = 1, health_for = 900, state_for = 500 })
+test("preferred_healthy_for: needs a preferred node that has been a healthy standby for long enough", function()
+    local host, active_node, node = make_pair({ priority = 2 }, { priority = 1, health_for = 900, state_for = 500 })
     local guard = host.require "guards".preferred_healthy_for(600)
     equal({ guard(node, host.group) }, { false, "server02 healthy for 500 s of 600 s", 100 })
     node.state_for = 700
@@ -63,36 +63,36 @@ test("preferred_healthy_for: needs preference, fitness and a time of both", func
     node.healthy, node.health_why = false, "imap failed"
     equal({ guard(node, host.group) }, { false, "server02 is not healthy: imap failed" })
     active_node.priority = 1
-    says(select(2, guard(node, host.group)), "not preferred over server01")
+    contains(select(2, guard(node, host.group)), "not preferred over server01")
     host.group.active_node = nil
     equal((guard(node, host.group)), false)
 end)
 
-local function constant(holds, why, again)
+local function make_guard(holds, why, again)
     return function() return holds, why, again end
 end
 
-test("all: the first reason for it, every reason against it, and wakes when the last one clears", function()
+test("all: reports the first reason for or all reasons against, and wakes when the last one clears", function()
     local guards = minihost.new {}.require "guards"
-    local all = guards.all(constant(true, "a"), constant(false, "b", 3), constant(false, "c", 5))
+    local all = guards.all(make_guard(true, "a"), make_guard(false, "b", 3), make_guard(false, "c", 5))
     equal({ all() }, { false, "b; c", 5 })
-    equal({ guards.all(constant(false, "b", 3), constant(false, "c"))() }, { false, "b; c" })
-    equal({ guards.all(constant(true, "a"), constant(true, "b"))() }, { true, "a" })
+    equal({ guards.all(make_guard(false, "b", 3), make_guard(false, "c"))() }, { false, "b; c" })
+    equal({ guards.all(make_guard(true, "a"), make_guard(true, "b"))() }, { true, "a" })
 end)
 
-test("all: a no without a reason is a no", function()
+test("all: false without a reason is still false", function()
     local guards = minihost.new {}.require "guards"
-    equal((guards.all(constant(true, "a"), constant(false))()), false)
-    equal({ guards.all(constant(false), constant(false, "b"))() }, { false, "b" })
-    equal({ guards.all(constant(false, "b"), constant(false))() }, { false, "b" })
+    equal((guards.all(make_guard(true, "a"), make_guard(false))()), false)
+    equal({ guards.all(make_guard(false), make_guard(false, "b"))() }, { false, "b" })
+    equal({ guards.all(make_guard(false, "b"), make_guard(false))() }, { false, "b" })
 end)
 
-test("any: the reasons of those that hold; wakes when the first one may", function()
+test("any: reports the reasons of the true guards, and wakes at the earliest time", function()
     local guards = minihost.new {}.require "guards"
-    equal({ guards.any(constant(true, "a"), constant(false, "b"))() }, { true, "a" })
-    equal({ guards.any(constant(false, "a", 9), constant(false, "b", 4), constant(false, "c"))() },
+    equal({ guards.any(make_guard(true, "a"), make_guard(false, "b"))() }, { true, "a" })
+    equal({ guards.any(make_guard(false, "a", 9), make_guard(false, "b", 4), make_guard(false, "c"))() },
         { false, "a; b; c", 4 })
-    equal({ guards.negate(constant(true, "it rains", 7))() }, { false, "it rains", 7 })
+    equal({ guards.negate(make_guard(true, "it rains", 7))() }, { false, "it rains", 7 })
 end)
 
 test("within_hours: inside, outside, past midnight, by day, with an offset", function()
@@ -101,23 +101,23 @@ test("within_hours: inside, outside, past midnight, by day, with an offset", fun
     local hour = 3600
     host.wall = 23 * hour -- Thursday, 1970-01-01
     local night = guards.within_hours { from = "22:00", to = "04:00" }
-    equal({ night() }, { true, "it is within 22:00 to 04:00", 5 * hour })
+    equal({ night() }, { true, "the time is within 22:00 to 04:00", 5 * hour })
     host.wall = 26 * hour
     equal((night()), true)
     host.wall = 28 * hour
-    equal({ night() }, { false, "it is not within 22:00 to 04:00", 18 * hour })
+    equal({ night() }, { false, "the time is not within 22:00 to 04:00", 18 * hour })
     local saturday = guards.within_hours { from = "22:00", to = "04:00", days = { "sat" } }
     host.wall = 26 * hour
-    equal({ saturday() }, { false, "it is not within 22:00 to 04:00 on sat", 44 * hour })
+    equal({ saturday() }, { false, "the time is not within 22:00 to 04:00 on sat", 44 * hour })
     host.wall = (3 * 24 + 1) * hour -- Sunday at 1: still Saturday's window
     equal((saturday()), true)
     host.wall = 21 * hour
     equal((guards.within_hours { from = "22:00", to = "23:00", utc_offset = 1.5 }()), true)
-    refuses(function() guards.within_hours { from = "25:00", to = "1:00" } end, "from is a time of day")
+    refuses(function() guards.within_hours { from = "25:00", to = "1:00" } end, "from must be a time of day")
     refuses(function() guards.within_hours { from = "1:00", to = "2:00", days = { "someday" } } end, "no day someday")
 end)
 
-test("not_flapping: counts recent moves only, and says when one falls out", function()
+test("not_flapping: counts only recent moves, and reports when the oldest expires", function()
     local host = minihost.new { group = { moves = { 4000, 900, 10 } } }
     local guards = host.require "guards"
     equal((guards.not_flapping { moves = 3, within = 3600 }(nil, host.group)), true)
@@ -145,19 +145,19 @@ test("not_flapping and grace: ages and times have fractions", function()
     equal({ guards.not_flapping { moves = 3, within = 7.5 }(nil, host.group) }, { true, "1 of 3 moves within 7.5 s" })
     equal({ guards.not_flapping { moves = 1, within = 7.5 }(nil, host.group) },
         { false, "flapping: 1 moves within 7.5 s, 1 are allowed", 7.25 })
-    refuses(function() guards.not_flapping { moves = 2.5, within = 60 } end, "moves is a whole number")
+    refuses(function() guards.not_flapping { moves = 2.5, within = 60 } end, "moves must be a whole number")
 end)
 
-test("damped: the penalty fades, and clears when it says", function()
+test("damped: the penalty decays, and clears at the reported time", function()
     local host = minihost.new { group = { moves = { 0, 0, 0 } } }
     local guard = host.require "damping".damped { limit = 2, half_life = 900 }
     local holds, why, again = guard(nil, host.group)
     equal(holds, false)
     equal(why, "damped: penalty 3.00 of 2.00")
-    local function later(s) host.group.moves = { s, s, s } end
-    later(again - 1)
+    local function set_move_age(s) host.group.moves = { s, s, s } end
+    set_move_age(again - 1)
     equal((guard(nil, host.group)), false)
-    later(again)
+    set_move_age(again)
     equal((guard(nil, host.group)), true)
 end)
 
@@ -178,38 +178,38 @@ test("isolation: any answer counts, a refusal too; silence of all does not", fun
             return { code = 1, detail = "no", refused = not silent[request.host] }
         end,
     }
-    local status = host.require "isolation".status
-    equal({ status(0.8) }, { false, "no answer from gateway 10.9.0.254, ping host 192.0.2.7:53" })
+    local function status() return host.require "isolation".probe { timeout = 1 }.run() end
+    equal({ status() }, { false, "no answer from gateway 10.9.0.254, ping host 192.0.2.7:53" })
     equal({ host.requests[1].kind, host.requests[1].timeout }, { "ping", 0.4 })
     equal({ host.requests[2].host, host.requests[2].port }, { "192.0.2.7", 53 })
     silent["192.0.2.7"] = nil
-    equal({ status(0.8) }, { true, "answer from ping host 192.0.2.7:53" })
+    equal({ status() }, { true, "answer from ping host 192.0.2.7:53" })
     host.group.ping_hosts = { "[2001:db8::7]:53" }
-    status(0.8)
+    status()
     equal(host.requests[#host.requests].host, "2001:db8::7")
     host.group.gateway, host.group.ping_hosts = nil, {}
-    equal((status(0.8)), true)
+    equal((status()), true)
 end)
 
-test("isolation: while the gateway answers no ping host is asked", function()
+test("isolation: no ping host is probed while the gateway responds", function()
     local host = minihost.new { group = { gateway = "10.9.0.254", ping_hosts = { "192.0.2.7:53" } } }
-    equal({ host.require "isolation".status(0.8) }, { true, "answer from gateway 10.9.0.254" })
+    equal({ host.require "isolation".probe().run() }, { true, "answer from gateway 10.9.0.254" })
     equal(#host.requests, 1)
 end)
 
 test("not_isolated: a heartbeat that fails counts once the gateway has answered since", function()
-    local host, active_node, target = pair({ uplink = observed("ok", { since_for = 600, seen_for = 0.9 }),
+    local host, active_node, target = make_pair({ uplink = observed("ok", { since_for = 600, seen_for = 0.9 }),
         alive = observed("failed", { since_for = 0.1, seen_for = 0.05, latency = 0.05 }) },
         { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated("uplink", { probe = "alive", fails_in = 0.2 })
     equal({ guard(target, host.group) },
-        { false, "server01 is silent, but the controller may be cut off: waiting for uplink" })
+        { false, "server01 does not answer, but the controller may be cut off: waiting for uplink" })
     active_node.uplink = observed("ok", { since_for = 600, seen_for = 0.25 })
     equal((guard(target, host.group)), true)
 end)
 
-test("not_isolated: blocks while the probe has failed where it is made", function()
-    local host, active_node, target = pair({ uplink = observed("failed",
+test("not_isolated: false while the uplink probe fails", function()
+    local host, active_node, target = make_pair({ uplink = observed("failed",
         { detail = "no answer from gateway 10.9.0.254" }) },
         { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated "uplink"
@@ -219,45 +219,45 @@ test("not_isolated: blocks while the probe has failed where it is made", functio
     equal((guard(target, host.group)), true)
 end)
 
-test("not_isolated: what was seen while it was cut off does not count", function()
-    local host, active_node, target = pair({ uplink = observed("ok", { since_for = 2 }),
+test("not_isolated: probe results from the time of isolation do not count", function()
+    local host, active_node, target = make_pair({ uplink = observed("ok", { since_for = 2 }),
         smtp = observed("failed", { seen_for = 1.5, latency = 1 }) }, { uplink = observed "resting" })
     local guard = host.require "guards".not_isolated "uplink"
     equal({ guard(target, host.group) },
         { false, "the controller may have been cut off until 2 s ago: waiting for a new smtp probe" })
     active_node.smtp = observed("failed", { seen_for = 0.5, latency = 1, last = "ok" })
     equal({ guard(target, host.group) },
-        { false, "server01 may be well again: the last smtp probe did not fail" })
+        { false, "server01 may have recovered: the last smtp probe did not fail" })
     active_node.smtp = observed("failed", { seen_for = 0.5, latency = 1 })
     equal((guard(target, host.group)), true)
     active_node.smtp = observed "ok" -- unhealthy for another reason
     equal((guard(target, host.group)), true)
 end)
 
-test("better_place: a fault of the shared thing waits for a fresh look from the target", function()
-    local host, active_node, target = pair({ smtp = observed "ok", share = observed("failed", { since_for = 2 }) },
+test("move_would_help: a failed shared probe waits for a new result from the target", function()
+    local host, active_node, target = make_pair({ smtp = observed "ok", share = observed("failed", { since_for = 2 }) },
         { smtp = observed "ok", share = observed("ok", { seen_for = 8 }) })
-    local guard = host.require "guards".better_place { shared = { "share" }, own = { "smtp" } }
+    local guard = host.require "guards".move_would_help { shared = { "share" }, own = { "smtp" } }
     equal({ guard(target, host.group) }, { false, "share failed on server01: waiting for a new probe from server02" })
     target.share = observed("ok", { seen_for = 1, last = "failed" })
     equal((guard(target, host.group)), false)
     target.share = observed("ok", { seen_for = 1 })
     equal((guard(target, host.group)), true)
     target.share = observed "failed"
-    equal({ guard(target, host.group) }, { false, "share failed on server02 too: there is no better place" })
+    equal({ guard(target, host.group) }, { false, "share failed on server02 too: a move would not help" })
     active_node.smtp = observed "failed"
     equal({ guard(target, host.group) }, { true, "smtp failed on server01 itself" })
 end)
 
-test("better_place: a target that has just failed alike is none; one that is healthy with that fault is", function()
-    local host, _, target = pair({ smtp = observed "failed" }, { smtp = observed("ok", { last = "failed" }) })
-    local guard = host.require "guards".better_place { shared = {}, own = { "smtp" } }
-    equal({ guard(target, host.group) }, { false, "smtp failed on server02 too: there is no better place" })
+test("move_would_help: false if the probe has just failed on the target too, unless the target is healthy", function()
+    local host, _, target = make_pair({ smtp = observed "failed" }, { smtp = observed("ok", { last = "failed" }) })
+    local guard = host.require "guards".move_would_help { shared = {}, own = { "smtp" } }
+    equal({ guard(target, host.group) }, { false, "smtp failed on server02 too: a move would not help" })
     target.smtp = observed "failed" -- as on a cold standby
     equal((guard(target, host.group)), true)
 end)
 
-test("fitness.needs: names all that failed; unknown hides nothing", function()
+test("health.needs: names all failed probes, even if another is unknown", function()
     local host = minihost.new {}
     local healthy = host.require "health".needs { "share", "smtp", shared = { "share" }, tolerated = { "clock" } }
     local node = host.node("server01", { share = observed("unknown", { run = 4 }), clock = observed "ok",
@@ -265,22 +265,22 @@ test("fitness.needs: names all that failed; unknown hides nothing", function()
     equal({ healthy(node) }, { false, "smtp failed 3 times: connection refused" })
     node.smtp = observed "ok"
     equal((healthy(node)), nil)
-    says(select(2, healthy(node)), "share is unknown 4 times: fine")
+    contains(select(2, healthy(node)), "share is unknown 4 times: fine")
     node.share = observed "ok"
     equal((healthy(node)), true)
 end)
 
-test("fitness.needs: the share failed on all nodes, and there is no better place", function()
+test("health.needs: the share failed on all nodes, and a move would not help", function()
     local host = minihost.new {}
     local healthy = host.require "health".needs { "share", shared = { "share" } }
     local first = host.node("server01", { share = observed("failed", { run = 3, detail = "stale handle" }) })
     local second = host.node("server02", { share = observed "ok" })
     equal({ healthy(first) }, { false, "share failed 3 times: stale handle" })
     second.share = observed "failed"
-    says(select(2, healthy(first)), "share failed on all nodes: there is no better place")
+    contains(select(2, healthy(first)), "share failed on all nodes: a move would not help")
 end)
 
-test("fitness.needs: a clock that is unknown, or wrong everywhere, is nothing against a node", function()
+test("health.needs: a clock that is unknown, or wrong on all nodes, is tolerated", function()
     local host = minihost.new {}
     local healthy = host.require "health".needs { "smtp", tolerated = { "clock" } }
     local first = host.node("server01", { smtp = observed "ok", clock = observed "unknown" })

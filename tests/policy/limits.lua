@@ -1,55 +1,55 @@
--- Preflight names the exemption that a server's limits need, and asks for none that is there.
+-- Tests that preflight names the exemptions that a server's rate limits need, and only missing ones.
 
 package.path = (arg[0]:match("^(.*)/[^/]*$") or ".") .. "/?.lua;" .. package.path
 local minihost = require "minihost"
-local equal, says, test = minihost.equal, minihost.says, minihost.test
+local equal, contains, test = minihost.equal, minihost.contains, minihost.test
 
 local MAIL = { smtp = { kind = "smtp", every = 2 }, clients = { kind = "smtp", every = 10 }, imap = { kind = "imap" } }
 
-local function run(probes, settings, jails)
+local function run_limit_check(probes, settings, jails)
     local host = minihost.new { answer = function(request)
         local reads_settings = table.concat(request.command, " "):find "postconf"
         return { out = reads_settings and "client = 10.9.0.5\n" .. settings or jails }
     end }
     local node = host.node "server01"
-    return host.require "limits".checks { probes = probes }[1].run(node)
+    return host.require "limits".make_rate_limit_checks { probes = probes }[1].run(node)
 end
 
 test("addresses are found in the lists of Postfix and fail2ban", function()
-    local is_listed = minihost.new {}.require "limits".is_listed
-    equal(is_listed("10.9.0.5", "127.0.0.0/8, 10.9.0.0/29"), true)
-    equal(is_listed("10.9.0.5", "10.9.0.0/30 10.9.0.50 [::1]/128 ::/0"), false)
-    equal(is_listed("10.9.0.5", ""), false)
-    equal(is_listed("10.9.0.5", "cidr:/etc/postfix/trusted"), nil)
-    equal(is_listed("fd00:9::5", "[fd00:9::]/64"), true)
-    equal(is_listed("fd00:9::5", "fd00:9:0:0:0:0:0:5"), true)
-    equal(is_listed("fd00:9::5", "fd00:8::/32 0.0.0.0/0"), false)
+    local is_ip_in_network_list = minihost.new {}.require "limits".is_ip_in_network_list
+    equal(is_ip_in_network_list("10.9.0.5", "127.0.0.0/8, 10.9.0.0/29"), true)
+    equal(is_ip_in_network_list("10.9.0.5", "10.9.0.0/30 10.9.0.50 [::1]/128 ::/0"), false)
+    equal(is_ip_in_network_list("10.9.0.5", ""), false)
+    equal(is_ip_in_network_list("10.9.0.5", "cidr:/etc/postfix/trusted"), nil)
+    equal(is_ip_in_network_list("fd00:9::5", "[fd00:9::]/64"), true)
+    equal(is_ip_in_network_list("fd00:9::5", "fd00:9:0:0:0:0:0:5"), true)
+    equal(is_ip_in_network_list("fd00:9::5", "fd00:8::/32 0.0.0.0/0"), false)
 end)
 
 test("a rate limit below the probes' rate needs an exception", function()
     local limit = "anvil_rate_time_unit = 60s\nsmtpd_client_connection_rate_limit = %d\n"
         .. "smtpd_client_event_limit_exceptions = %s\n"
-    local ok, detail, advice = run(MAIL, limit:format(30, "127.0.0.0/8"))
+    local ok, detail, advice = run_limit_check(MAIL, limit:format(30, "127.0.0.0/8"))
     equal(ok, false)
-    says(detail, "smtpd_client_connection_rate_limit is 30 in 60 s, and the probes need 37")
-    says(advice, "add 10.9.0.5 to smtpd_client_event_limit_exceptions")
-    equal((run(MAIL, limit:format(30, "10.9.0.0/24"))), true)
-    equal((run(MAIL, limit:format(60, "127.0.0.0/8"))), true)
-    equal((run(MAIL, limit:format(0, "127.0.0.0/8"))), true)
+    contains(detail, "smtpd_client_connection_rate_limit is 30 in 60 s, but the health probes need 37")
+    contains(advice, "add 10.9.0.5 to smtpd_client_event_limit_exceptions")
+    equal((run_limit_check(MAIL, limit:format(30, "10.9.0.0/24"))), true)
+    equal((run_limit_check(MAIL, limit:format(60, "127.0.0.0/8"))), true)
+    equal((run_limit_check(MAIL, limit:format(0, "127.0.0.0/8"))), true)
 end)
 
 test("an aggressive jail for Dovecot needs ignoreip", function()
-    local ok, _, advice = run(MAIL, "fail2ban = yes\n", "jail dovecot 127.0.0.0/8\n")
+    local ok, _, advice = run_limit_check(MAIL, "fail2ban = yes\n", "jail dovecot 127.0.0.0/8\n")
     equal(ok, false)
-    says(advice, "add 10.9.0.5 to ignoreip")
-    equal((run(MAIL, "fail2ban = yes\n", "jail dovecot 127.0.0.0/8 10.9.0.5\n")), true)
-    equal((run(MAIL, "fail2ban = yes\n", "")), true)
+    contains(advice, "add 10.9.0.5 to ignoreip")
+    equal((run_limit_check(MAIL, "fail2ban = yes\n", "jail dovecot 127.0.0.0/8 10.9.0.5\n")), true)
+    equal((run_limit_check(MAIL, "fail2ban = yes\n", "")), true)
 end)
 
 test("a policy's own probe of sshd's banner fails preflight", function()
-    local ok, detail = run { login = { kind = "tcp", expect = "SSH-" } }
+    local ok, detail = run_limit_check { login = { kind = "tcp", expect = "SSH-" } }
     equal(ok, false)
-    says(detail, "probe login")
+    contains(detail, "probe login")
 end)
 
 minihost.finish()

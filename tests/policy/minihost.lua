@@ -1,14 +1,13 @@
--- A stand-in for the policy host, for tests of lua/ that need no C: it loads modules and
--- policies in an environment of stubs, answers commands from a script, and makes views of
--- nodes from plain tables. What it hands out is what was asked for: probe.tcp{…} is the
--- table with its kind in it, action{…} the table itself.
+-- A stub of the policy host, for tests of lua/ that need no C. It loads modules and policies in an environment of
+-- stubs, answers requests through a callback, and builds nodes from plain tables. Constructors return their argument:
+-- probe.tcp{…} returns the table with `kind` added, and action{…} the table itself.
 
 local minihost = {}
 
 local root = (arg[0]:match("^(.*)/tests/policy/[^/]*$")) or "."
 minihost.root = root
 
---- The file of a module, from the root of the tree.
+--- Returns the path of a module's file, relative to the root of the tree.
 function minihost.find(name)
     local path = "@/?.lua;@/resources/?.lua;@/fences/?.lua;@/os/?.lua;@/smartermail/?.lua;@/migrate/?.lua"
     return assert(package.searchpath(name, (path:gsub("@", { ["@"] = root .. "/lua" })))):sub(#root + 2)
@@ -25,7 +24,7 @@ minihost.slurp = slurp
 local good = { ok = true, failed = false, unknown = false, resting = false, status = "ok", last = "ok", run = 5,
     detail = "fine", since_for = 100, seen_for = 1, value = 0, latency = 0.01 }
 
--- A probe as a node shows it: "ok", "failed", "unknown" or "resting", with other fields.
+-- Returns a probe view with the status "ok", "failed", "unknown" or "resting". `fields` override the defaults.
 function minihost.observed(status, fields)
     local view = {}
     for key, value in pairs(good) do
@@ -58,16 +57,16 @@ function minihost.to_base64(bytes)
     return text
 end
 
--- A host. `options`: param, group (fields), answer(request) → fields of a result, logs: a list.
+-- Creates a host. `options` may have param, group (fields), answer(request) → fields of a result, and logs (a list).
 function minihost.new(options)
     local host = { requests = {}, time = 1000, wall = 0 }
     local answer = options.answer or function() return {} end
 
-    local function wait(kind, request)
+    local function run_request(kind, request)
         request.kind = kind
         host.requests[#host.requests + 1] = request
         local result = { ok = true, failed = false, unknown = false, code = 0, latency = 0, detail = "exit 0",
-            out = "", err = "", cut = false }
+            out = "", err = "", truncated = false }
         for key, value in pairs(answer(request) or {}) do
             result[key] = value
         end
@@ -79,7 +78,7 @@ function minihost.new(options)
         return result
     end
 
-    local function maker(kind)
+    local function make_constructor(kind)
         return function(spec)
             spec = spec or {}
             spec.kind = kind
@@ -110,12 +109,12 @@ function minihost.new(options)
         hook = function(event) return { name = "hook " .. event } end,
         probe = {},
         migrating = true,
-        exec = function(request) return wait("exec", request) end,
-        http = function(request) return wait("http", request) end,
+        exec = function(request) return run_request("exec", request) end,
+        http = function(request) return run_request("http", request) end,
         retry = function(spec) return spec.run() end,
-        tcp = function(request) return wait("tcp", request) end,
-        address = function(request) return wait("address", request) end,
-        ping = function(request) return wait("ping", request) end,
+        tcp = function(request) return run_request("tcp", request) end,
+        address = function(request) return run_request("address", request) end,
+        ping = function(request) return run_request("ping", request) end,
         parallel = function(...)
             local results = {}
             for i, run in ipairs { ... } do
@@ -148,7 +147,7 @@ function minihost.new(options)
     for key, value in pairs(options.group or {}) do
         env.group[key] = value
     end
-    env.group.addresses = {} -- `floating` may be a list here, with blanks between
+    env.group.addresses = {} -- `floating` may be a space-separated list here
     for cidr in (env.group.floating or ""):gmatch "%S+" do
         table.insert(env.group.addresses, { cidr = cidr, ip = cidr:match "^[^/]+", interface = env.group.interface })
     end
@@ -156,7 +155,7 @@ function minihost.new(options)
     for _, kind in ipairs {
         "tcp", "ssh", "ping", "smtp", "imap", "pop3", "http", "exec", "address", "share", "clock", "custom",
     } do
-        env.probe[kind] = maker(kind)
+        env.probe[kind] = make_constructor(kind)
     end
 
     env._G = env
@@ -176,8 +175,8 @@ function minihost.new(options)
     host.load = run
     host.require = env.require
 
-    -- All, or those of that status.
-    local function probes_of(node, status)
+    -- Returns the sorted names of the node's probes: all, or those with this status.
+    local function get_probes(node, status)
         local names = {}
         for name, value in pairs(node) do
             if type(value) == "table" and value.status == (status or value.status or false) then
@@ -188,7 +187,7 @@ function minihost.new(options)
         return names
     end
 
-    -- A node; its probes are ok unless `fields` says otherwise.
+    -- Adds a healthy standby node. `fields` override the defaults.
     function host.node(name, fields)
         local node = { name = name, address = "10.9.0.1", priority = #env.group.nodes + 1, transport = "ssh",
             state = "Standby", state_for = 100, healthy = true, health_for = 100, health_why = "", owns_group = false,
@@ -198,10 +197,10 @@ function minihost.new(options)
         end
         function node.exec(self, request)
             request.node = self
-            return wait("exec", request)
+            return run_request("exec", request)
         end
         setmetatable(node, { __index = function(_, key)
-            return key == "probes" and probes_of(node) or key == "failed_probes" and probes_of(node, "failed") or nil
+            return key == "probes" and get_probes(node) or key == "failed_probes" and get_probes(node, "failed") or nil
         end })
         env.group.nodes[#env.group.nodes + 1] = node
         if node.owns_group then
@@ -212,17 +211,17 @@ function minihost.new(options)
     return host
 end
 
--- ---- A few words for tests ---------------------------------------------------------------
+-- ---- Assertions --------------------------------------------------------------------------
 
 local failures, count = 0, 0
 
-local function show(value)
+local function format_value(value)
     if type(value) == "string" then
         return ("%q"):format(value)
     elseif type(value) == "table" then
         local words = {}
         for i, item in ipairs(value) do
-            words[i] = show(item)
+            words[i] = format_value(item)
         end
         return "{ " .. table.concat(words, ", ") .. " }"
     end
@@ -230,25 +229,25 @@ local function show(value)
 end
 
 function minihost.equal(seen, wanted, what)
-    if show(seen) ~= show(wanted) then
-        error(("%s:\n  seen   %s\n  wanted %s"):format(what or "value", show(seen), show(wanted)), 2)
+    if format_value(seen) ~= format_value(wanted) then
+        error(("%s:\n  seen   %s\n  wanted %s"):format(what or "value", format_value(seen), format_value(wanted)), 2)
     end
 end
 
--- `text` contains `part`.
-function minihost.says(text, part)
+-- Asserts that `text` contains `part`.
+function minihost.contains(text, part)
     if type(text) ~= "string" or not text:find(part, 1, true) then
-        error(("%s\n  does not say %s"):format(show(text), show(part)), 2)
+        error(("%s\n  does not contain %s"):format(format_value(text), format_value(part)), 2)
     end
 end
 
--- f fails with an error that says `part`.
+-- Asserts that f raises an error that contains `part`.
 function minihost.refuses(f, part)
     local fine, message = pcall(f)
     if fine then
-        error("no error; wanted one that says " .. show(part), 2)
+        error("no error; expected one that contains " .. format_value(part), 2)
     end
-    minihost.says(tostring(message), part)
+    minihost.contains(tostring(message), part)
 end
 
 function minihost.test(name, f)

@@ -4,7 +4,7 @@ local minihost = require "minihost"
 local WINDOWS = { { from = [[C:\Mail]], to = [[\\NAS\Mail]] }, { from = [[C:\Mail\Temp]], to = [[C:\Mail\Temp]] } }
 local LINUX = { { from = "/var/mail/", to = "/var/mail/shared" } }
 
--- The rules, the text, and what is found: the number of old paths, and the other paths.
+-- Each case has the rules, the text and the expected result: the number of old paths, and the other paths.
 local cases = {
     { WINDOWS, [[<d p="c:/MAIL/a"><q>C:\Mail</q><r s='C:\Mail\b'/></d>]], "3" },
     { WINDOWS, [[<d p="C:\Mail2\a" q="C:\Mail 2" r="XC:\Mail"/>]], [[0 C:\Mail2\a C:\Mail 2]] },
@@ -18,7 +18,8 @@ local cases = {
 local host = minihost.new {}
 local function scan(rules, text)
     host.require("files").read_piece = function() return text, #text end
-    local found = host.require("path_scan").file({ transport = rules == WINDOWS and "winrm" or "ssh" }, "file", rules)
+    local node = { transport = rules == WINDOWS and "winrm" or "ssh" }
+    local found = host.require("path_scan").scan_file(node, "file", rules)
     return table.concat({ found.old, table.unpack(found.others) }, " ")
 end
 

@@ -1,9 +1,9 @@
--- The shipped policies and the actions of the library: what they are made of under several
--- settings, the verdicts in words, the very commands that would run.
+-- Tests the shipped policies and the library's actions: their structure under several settings, their reasons, and the
+-- exact commands that they would run.
 
 package.path = (arg[0]:match("^(.*)/[^/]*$") or ".") .. "/?.lua;" .. package.path
 local minihost = require "minihost"
-local equal, says, refuses, test = minihost.equal, minihost.says, minihost.refuses, minihost.test
+local equal, contains, refuses, test = minihost.equal, minihost.contains, minihost.refuses, minihost.test
 local observed = minihost.observed
 
 local mail = { floating = "10.9.0.100/24", interface = "wan", share = "/srv/mail", gateway = "10.9.0.254" }
@@ -14,10 +14,10 @@ local function load_policy(file, options)
     host.node "server01"
     host.node "server02"
     local spec = host.load("policies/" .. file)
-    local list = host.require "defaults".complete(spec, { changed = function() end, ask = function() end })
+    local list = host.require "defaults".complete(spec, { changed = function() end, run_probe = function() end })
     local record = { old = {}, recovery_ends = {}, inherited = {} }
-    function record:set_recovery_end(name, ends) self.recovery_ends[name] = ends end
-    list.start_record, list.has_passed = function() return record end, function() return true end
+    function record:set_outage_recovery_end(name, ends) self.recovery_ends[name] = ends end
+    list.start_record, list.has_probe_passed = function() return record end, function() return true end
     return host, spec, list
 end
 
@@ -30,7 +30,7 @@ local function unit(attributes, answer)
     return load_policy("default.lua", { group = { resources = { element } }, answer = answer })
 end
 
-local function names(actions)
+local function list_names(actions)
     local list = {}
     for i, item in ipairs(actions) do
         list[i] = item.name
@@ -38,8 +38,8 @@ local function names(actions)
     return list
 end
 
--- A node on which everything is ok, for a policy with these probes.
-local function node_of(host, shipped, name, fields)
+-- Returns a node on which all probes of the policy are ok, unless `fields` overrides them.
+local function prepare_node(host, shipped, name, fields)
     local node = host.group.nodes[tonumber(name:sub(-1))]
     for key, value in pairs(fields or {}) do
         node[key] = value
@@ -53,9 +53,9 @@ end
 
 -- ---- postfix-floating-ip ------------------------------------------------------------------
 
-test("postfix: hot standby by default, with figures for production", function()
+test("postfix: hot standby with production settings by default", function()
     local _, policy = postfix()
-    equal(names(policy.resources), { "10.9.0.100" })
+    equal(list_names(policy.resources), { "10.9.0.100" })
     equal({ policy.probes.smtp.every, policy.probes.smtp.fall, policy.probes.smtp.port, policy.probes.smtp.on },
         { 2, 3, 25, "all" })
     equal(policy.probes.ssh.kind, "ssh")
@@ -73,10 +73,10 @@ end)
 
 test("postfix: cold standby starts the address before the services", function()
     local _, policy = postfix { standby = "cold" }
-    equal(names(policy.resources), { "10.9.0.100", "dovecot", "postfix" })
+    equal(list_names(policy.resources), { "10.9.0.100", "dovecot", "postfix" })
     equal({ policy.probes.smtp.on, policy.resources[3].kind }, { "active", "unit" })
     _, policy = postfix { standby = "cold", postfix_config = "/etc/postfix-a" }
-    says(table.concat(policy.resources[3].start.command, " "), "set -- '/etc/postfix-a'\npostfix -c \"$1\" start")
+    contains(table.concat(policy.resources[3].start.command, " "), "set -- '/etc/postfix-a'\npostfix -c \"$1\" start")
 end)
 
 test("postfix: a setting that it doesn't know, or of the wrong kind, is refused", function()
@@ -87,87 +87,87 @@ test("postfix: a setting that it doesn't know, or of the wrong kind, is refused"
     refuses(function() postfix { failback = 1 } end, 'set name="failback": expected a boolean (true or false)')
 end)
 
-local function verdicts(param, first, second)
+local function evaluate_failover(param, first, second)
     local host, policy = postfix(param)
     first.owns_group = true
-    local one, two = node_of(host, policy, "server01", first), node_of(host, policy, "server02", second)
-    local function judge(node)
+    local one, two = prepare_node(host, policy, "server01", first), prepare_node(host, policy, "server02", second)
+    local function update_health(node)
         local healthy, why = policy.health(node)
         node.healthy, node.health_why, node.health_for = healthy, why, node.since or 0
     end
-    judge(one)
-    judge(two)
+    update_health(one)
+    update_health(two)
     return one, two, policy.transitions[1].when(two, host.group)
 end
 
 local refused = observed("failed", { run = 3, detail = "connection refused" })
 
 test("postfix: a dead mail service moves at once, and the reason says why", function()
-    local one, two, moves, why = verdicts({}, { smtp = refused, imap = refused }, {})
+    local one, two, moves, why = evaluate_failover({}, { smtp = refused, imap = refused }, {})
     equal({ one.healthy, two.healthy, moves }, { false, true, true })
-    says(why, "server01 unhealthy for 0 s: imap failed 3 times: connection refused; smtp failed 3 times")
+    contains(why, "server01 unhealthy for 0 s: imap failed 3 times: connection refused; smtp failed 3 times")
 end)
 
-test("postfix: with fail_after it says how long of how long, and when to ask again", function()
-    local _, _, moves, why, again = verdicts({ fail_after = 6 }, { smtp = refused, since = 4 }, {})
+test("postfix: with fail_after, the guard reports the elapsed time and its wake-up time", function()
+    local _, _, moves, why, again = evaluate_failover({ fail_after = 6 }, { smtp = refused, since = 4 }, {})
     equal({ moves, again }, { false, 2 })
-    says(why, "server01 unhealthy for 4 s of 6 s")
+    contains(why, "server01 unhealthy for 4 s of 6 s")
 end)
 
 test("postfix: a share that failed everywhere moves nothing, whichever node noticed first", function()
     local failed = observed("failed", { since_for = 3, detail = "stale file handle" })
-    local _, _, moves, why = verdicts({}, { share = failed }, { share = observed("ok", { seen_for = 9 }) })
+    local _, _, moves, why = evaluate_failover({}, { share = failed }, { share = observed("ok", { seen_for = 9 }) })
     equal(moves, false)
-    says(why, "share failed on server01: waiting for a new probe from server02")
+    contains(why, "share failed on server01: waiting for a new probe from server02")
     local one, two
-    one, two, moves, why = verdicts({}, { share = failed }, { share = failed })
+    one, two, moves, why = evaluate_failover({}, { share = failed }, { share = failed })
     equal({ one.healthy, two.healthy, moves }, { false, false, false })
-    says(two.health_why, "share failed on all nodes: there is no better place")
-    says(why, "there is no better place")
+    contains(two.health_why, "share failed on all nodes: a move would not help")
+    contains(why, "a move would not help")
 end)
 
 test("postfix: a share that failed on the active node alone moves", function()
     local failed = observed("failed", { since_for = 12 })
-    local _, _, moves = verdicts({}, { share = failed }, {})
+    local _, _, moves = evaluate_failover({}, { share = failed }, {})
     equal(moves, true)
 end)
 
 test("postfix: ssh down on the active node is no fault of its service; on the standby it is", function()
-    local one, two = verdicts({}, { ssh = refused }, { ssh = refused })
+    local one, two = evaluate_failover({}, { ssh = refused }, { ssh = refused })
     equal({ one.healthy, two.healthy }, { true, false })
-    says(two.health_why, "ssh failed 3 times: connection refused")
+    contains(two.health_why, "ssh failed 3 times: connection refused")
 end)
 
 test("postfix: a controller that is cut off moves nothing", function()
-    local _, _, moves, why = verdicts({}, { smtp = refused,
+    local _, _, moves, why = evaluate_failover({}, { smtp = refused,
         uplink = observed("failed", { detail = "no answer from gateway 10.9.0.254" }) },
         { uplink = observed "resting" })
     equal(moves, false)
-    says(why, "the controller may be the one that is cut off: no answer from gateway 10.9.0.254")
+    contains(why, "the controller may be the one that is cut off: no answer from gateway 10.9.0.254")
 end)
 
-test("postfix: the active node is restarted in place when ssh is there, by what its probes say", function()
+test("postfix: a failed probe restarts the service in place if SSH works", function()
     local host, policy = postfix()
     local active_node, other = policy.remediation[3], policy.remediation[4]
-    node_of(host, policy, "server02")
-    local node = node_of(host, policy, "server01", { owns_group = true, smtp = refused })
+    prepare_node(host, policy, "server02")
+    local node = prepare_node(host, policy, "server01", { owns_group = true, smtp = refused })
     equal({ active_node.when(node) }, { true, "smtp failed: connection refused" })
     equal((other.when(node)), false)
     node.ssh = observed("ok", { last = "failed" })
-    says(select(2, active_node.when(node)), "smtp failed, but server01 can't be reached (ssh)")
+    contains(select(2, active_node.when(node)), "smtp failed, but server01 can't be reached (ssh)")
     node.ssh, node.owns_group = observed "ok", false
     equal({ (active_node.when(node)), (other.when(node)) }, { false, true })
-    node.smtp = observed("failed", { last = "ok", detail = "220 ready" }) -- it has just booted
+    node.smtp = observed("failed", { last = "ok", detail = "220 ready" }) -- the node has just booted
     equal((other.when(node)), false)
 end)
 
 test("postfix: a restart is a stop and a start of the failed service, and reports the program's error", function()
     local host, policy = postfix({ sudo = true }, function(request)
         return request.effect == "service:postfix.start" and { code = 1, err = "a\nUnit is masked.\n" }
-            or { out = request.asks ~= "journal" and "1 stopped: inactive" or "" }
+            or { out = request.query ~= "journal" and "1 stopped: inactive" or "" }
     end)
-    node_of(host, policy, "server02")
-    local node = node_of(host, policy, "server01", { owns_group = true, smtp = refused })
+    prepare_node(host, policy, "server02")
+    local node = prepare_node(host, policy, "server01", { owns_group = true, smtp = refused })
     equal({ policy.remediation[3].run.run(node) }, { false, "start postfix: Unit is masked." })
     local stop = host.requests[1]
     equal({ stop.effect, stop.command[1], stop.command[#stop.command] },
@@ -176,14 +176,14 @@ end)
 
 test("postfix: a probe that has never passed on any node only warns", function()
     local host, policy, list = postfix()
-    node_of(host, policy, "server01", { owns_group = true, imap = refused })
-    local standby = node_of(host, policy, "server02", { imap = refused })
+    prepare_node(host, policy, "server01", { owns_group = true, imap = refused })
+    local standby = prepare_node(host, policy, "server02", { imap = refused })
     equal((policy.health(standby)), false)
-    list.has_passed = function(_, name) return name ~= "imap" end
+    list.has_probe_passed = function(_, name) return name ~= "imap" end
     equal(policy.health(standby), true)
 end)
 
-test("postfix: a heartbeat wants a fence, and somebody else to ask", function()
+test("postfix: the heartbeat is enabled only with a fence", function()
     local _, policy = postfix { fence = "hook" }
     equal({ policy.probes.alive.kind, policy.probes.alive.every, policy.probes.alive.on }, { "ping", 0.1, "active" })
     _, policy = postfix {}
@@ -194,8 +194,8 @@ end)
 
 test("floating address: when another node gives it up, the active node announces it again", function()
     local host, policy = postfix({}, function(request) return { code = request.op == "present" and 1 or 0 } end)
-    node_of(host, policy, "server01", { owns_group = true, running = true })
-    host.require "resource".stop(policy.resources[1], node_of(host, policy, "server02"), 10)
+    prepare_node(host, policy, "server01", { owns_group = true, running = true })
+    host.require "resource".stop(policy.resources[1], prepare_node(host, policy, "server02"), 10)
     local first, last = host.requests[1], host.requests[#host.requests]
     equal({ first.op, first.interface, first.address }, { "delete", "wan", "10.9.0.100/24" })
     equal({ last.node.name, last.op }, { "server01", "announce" })
@@ -203,27 +203,27 @@ end)
 
 -- ---- default ------------------------------------------------------------------------------
 
--- Else a dead server would stand there as Active for ever: what can't be asked is unknown.
-test("default: without a port, an active node that ssh can't reach is given up", function()
+-- Otherwise a dead server would stay Active for ever, because its service probe is only unknown.
+test("default: without a port, an active node that SSH can't reach is unhealthy", function()
     local gone = { owns_group = true, ssh = observed("failed", { run = 3, detail = "no answer" }),
         service = observed("unknown", { run = 3, detail = "ssh: no answer" }) }
     local host, policy = unit({ name = "x.service" })
-    local healthy, why = policy.health(node_of(host, policy, "server01", gone))
+    local healthy, why = policy.health(prepare_node(host, policy, "server01", gone))
     equal(healthy, false)
-    says(why, "ssh failed 3 times: no answer")
+    contains(why, "ssh failed 3 times: no answer")
     host, policy = unit({ name = "x.service", port = "5432" })
     gone.service = nil
-    equal(policy.health(node_of(host, policy, "server01", gone)), true)
+    equal(policy.health(prepare_node(host, policy, "server01", gone)), true)
 end)
 
 -- ---- Readiness -----------------------------------------------------------------------------
 
-local function addresses_of(group, ...)
+local function check_addresses(group, ...)
     local host = minihost.new { group = group }
     for i, address in ipairs { ... } do
         host.node("server0" .. i, { address = address })
     end
-    for _, one in ipairs(host.require "preflight".checks({ probes = {}, resources = {} }, {})) do
+    for _, one in ipairs(host.require "preflight".make_checks({ probes = {}, resources = {} }, {})) do
         if one.name == "addresses" then
             return one.run()
         end
@@ -231,8 +231,8 @@ local function addresses_of(group, ...)
 end
 
 test("a group needs no floating address to be ready", function()
-    equal({ addresses_of({}, "10.9.0.1", "10.9.0.2") }, { true, "no floating address is configured" })
-    equal({ addresses_of({ floating = "10.9.0.100/24" }, "10.9.0.1", "10.9.0.2") },
+    equal({ check_addresses({}, "10.9.0.1", "10.9.0.2") }, { true, "no floating address is configured" })
+    equal({ check_addresses({ floating = "10.9.0.100/24" }, "10.9.0.1", "10.9.0.2") },
         { true, "10.9.0.100, and 2 server addresses" })
 end)
 
@@ -244,7 +244,7 @@ test("an IPv4 floating address must not become the source of outgoing connection
             lines[i] = ("2: eth0    inet %s scope global %s eth0\n"):format(address:match "(%S+) ?(.*)")
         end
         host.node("server01", { address = "10.9.0.1" })
-        for _, one in ipairs(host.require "preflight".checks({ probes = {}, resources = {} }, {})) do
+        for _, one in ipairs(host.require "preflight".make_checks({ probes = {}, resources = {} }, {})) do
             if one.name == "source-address" then
                 local so, _, advice = one.run { address = "10.9.0.1",
                     exec = function() return { ok = true, out = table.concat(lines) } end }
@@ -263,15 +263,15 @@ test("an IPv4 floating address must not become the source of outgoing connection
 end)
 
 test("no two servers have the same address", function()
-    local so, why = addresses_of({}, "10.9.0.1", "10.9.0.1")
+    local so, why = check_addresses({}, "10.9.0.1", "10.9.0.1")
     equal({ so, why }, { false, "10.9.0.1 is the address of server02 and of server01" })
-    so, why = addresses_of({ floating = "10.9.0.2/24" }, "10.9.0.1", "10.9.0.2")
+    so, why = check_addresses({ floating = "10.9.0.2/24" }, "10.9.0.1", "10.9.0.2")
     equal({ so, why }, { false, "10.9.0.2 is the address of server02 and of the floating address" })
 end)
 
--- What a machine starts at boot runs beside the server that has the baton.
-local function autostart_of(host, policy, fields)
-    for _, one in ipairs(host.require "preflight".checks(policy, {})) do
+-- Runs the autostart check. A unit that starts at boot would run in addition to that on the active node.
+local function check_autostart(host, policy, fields)
+    for _, one in ipairs(host.require "preflight".make_checks(policy, {})) do
         if one.name == "autostart" then
             return { one.run(host.node("server02", fields)) }
         end
@@ -281,22 +281,22 @@ end
 test("what a policy starts must not start by itself", function()
     local function enabled() return { code = 3, failed = true, detail = "exit 3", out = "enabled" } end
     local host, policy = unit({ name = "x.service" }, enabled)
-    equal(autostart_of(host, policy), { false, "enabled: x.service", "on server02: systemctl disable x.service" })
+    equal(check_autostart(host, policy), { false, "enabled: x.service", "on server02: systemctl disable x.service" })
     host, policy = postfix({ standby = "cold" }, enabled)
-    equal(autostart_of(host, policy)[3], "on server02: systemctl disable dovecot.service postfix.service")
-    host, policy = postfix({}, enabled) -- they run everywhere
-    equal(autostart_of(host, policy), nil)
+    equal(check_autostart(host, policy)[3], "on server02: systemctl disable dovecot.service postfix.service")
+    host, policy = postfix({}, enabled) -- with a hot standby the services run on all nodes
+    equal(check_autostart(host, policy), nil)
     host, policy = unit({ name = "x.service" }, function() return { ok = true, code = 0, detail = "" } end)
-    equal(autostart_of(host, policy), { true, "not enabled" })
+    equal(check_autostart(host, policy), { true, "not enabled" })
 end)
 
 -- ---- Files ----------------------------------------------------------------------------------
 
-test("each shipped policy begins by saying for whom it is and what to change", function()
+test("each shipped policy begins with its purpose and what to change", function()
     for _, name in ipairs { "postfix-floating-ip", "default", "smartermail-nlb", "smartermail-linux" } do
         local text = minihost.slurp(minihost.root .. "/policies/" .. name .. ".lua")
         equal(text:sub(1, 9), "--- For: ", name)
-        says(text:match("^(.-)\nlocal"), "--- To change: ")
+        contains(text:match("^(.-)\nlocal"), "--- To change a setting")
     end
 end)
 

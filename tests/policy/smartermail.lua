@@ -1,8 +1,8 @@
--- SmarterMail's policies: the document's order of steps, and scripts that say what they must.
+-- Tests the SmarterMail policies: the order of steps that SmarterTools documents, the scripts and the API probes.
 
 package.path = (arg[0]:match("^(.*)/[^/]*$") or ".") .. "/?.lua;" .. package.path
 local minihost = require "minihost"
-local test, equal, says = minihost.test, minihost.equal, minihost.says
+local test, equal, contains = minihost.test, minihost.equal, minihost.contains
 
 local site = { floating = "10.9.0.100/24", share = "\\\\NAS01\\SmarterMail", nodes = {} }
 
@@ -14,51 +14,52 @@ local function names(list)
     return out
 end
 
-local function host_with(params)
+local function make_host(params)
     return minihost.new { group = site, param = params, transport = "winrm" }
 end
 
 test("nlb: the resources are in the order of the document's scripts", function()
-    local resources = host_with({}).load "policies/smartermail-nlb.lua".resources
+    local resources = make_host({}).load "policies/smartermail-nlb.lua".resources
     equal(names(resources), { "NLB node", "MailService", "pool SmarterMail" })
-    equal(names(host_with({}).require "setup".stop_order(resources)), { "NLB node", "pool SmarterMail", "MailService" })
+    equal(names(make_host({}).require "setup".sort_into_stop_order(resources)), { "NLB node", "pool SmarterMail",
+        "MailService" })
 end)
 
 test("nlb: the service first, for those who want the address last", function()
-    local resources = host_with({ order = "service-first" }).load "policies/smartermail-nlb.lua".resources
+    local resources = make_host({ order = "service-first" }).load "policies/smartermail-nlb.lua".resources
     equal(names(resources), { "MailService", "pool SmarterMail", "NLB node" })
     equal(resources[3].stops_first, true)
 end)
 
 test("nlb: no pool where web mail is no IIS site", function()
-    equal(names(host_with({ pool = "" }).load "policies/smartermail-nlb.lua".resources), { "NLB node", "MailService" })
+    equal(names(make_host({ pool = "" }).load "policies/smartermail-nlb.lua".resources), { "NLB node", "MailService" })
 end)
 
-test("nlb: the interface goes where it belongs, whatever it is called", function()
-    local start = host_with({}).require "nlb".node { interface = "WAN 'x'" }.start
-    says(start.command[3], "$interface = 'WAN ''x''';")
+test("nlb: the interface name is quoted in the script", function()
+    local start = make_host({}).require "nlb".node { interface = "WAN 'x'" }.start
+    contains(start.command[3], "$interface = 'WAN ''x''';")
     equal(start.effect, "address.add")
 end)
 
-test("nlb: connections get their minutes, whichever unit the server takes -Timeout for", function()
+test("nlb: connections drain for the configured minutes, whichever unit -Timeout has", function()
     local host = minihost.new { answer = function() return { out = "1 stopped: Stopped" } end }
     local node = host.node("server01", { state = "Active", transport = "winrm" })
     local cluster, resource = host.require "nlb".node { drain = 5, stop_timeout = 30 }, host.require "resource"
     resource.stop(cluster, node, 30)
-    says(host.requests[1].command[3], "-Drain | ")
-    equal(host.requests[2].asks, "status:address") -- the cmdlet need not have waited
-    says(host.requests[3].command[3], "Stop-NlbClusterNode @cluster | Out-Null")
+    contains(host.requests[1].command[3], "-Drain | ")
+    equal(host.requests[2].query, "status:address") -- the cmdlet need not have waited
+    contains(host.requests[3].command[3], "Stop-NlbClusterNode @cluster | Out-Null")
     equal({ host.requests[1].timeout, host.requests[3].timeout, cluster.stop_timeout }, { 300, 30, 330 })
     node.state, host.requests = "Degraded", {}
     resource.stop(cluster, node, 30)
-    says(host.requests[1].command[3], "Stop-NlbClusterNode @cluster | Out-Null") -- a failover does not wait
+    contains(host.requests[1].command[3], "Stop-NlbClusterNode @cluster | Out-Null") -- a failover does not wait
 end)
 
 test("nlb: preflight names a state that is neither started nor stopped", function()
     local host = minihost.new { answer = function() return { out = "1 failed: Misconfigured" } end }
     local ready, why, advice = host.require "nlb".node().checks[1].run(host.node("server01", { transport = "winrm" }))
     equal({ ready, why }, { false, "its NLB node is misconfigured" })
-    says(advice, "correct it in")
+    contains(advice, "correct the node's Host Properties in")
 end)
 
 test("iis: a site is bound to the clients' address, and to no other", function()
@@ -66,9 +67,9 @@ test("iis: a site is bound to the clients' address, and to no other", function()
     local host = minihost.new { group = { floating = "10.9.0.100/24 2001:db8::100/64" },
         answer = function() return { out = out } end }
     local bindings, node = host.require "bindings", host.node("server01", {})
-    equal({ (bindings.sites_are_bound(node)) }, { true })
+    equal({ (bindings.sites_use_only_floating_ip(node)) }, { true })
     out = "binding 10.9.0.100:80:\r\nbinding *:443:\r\n"
-    equal({ bindings.sites_are_bound(node) }, { false, "bound to *:443:" })
+    equal({ bindings.sites_use_only_floating_ip(node) }, { false, "bound to *:443:" })
 end)
 
 test("several addresses: the ports are bound to each, and the cluster has each", function()
@@ -78,8 +79,8 @@ test("several addresses: the ports are bound to each, and the cluster has each",
     local bindings = host.require "bindings"
     local node = host.node("server01", { transport = "winrm" })
     out = "10.9.0.100 25\r\nfd00::100 25\r\n10.9.0.100 143\r\n"
-    equal({ bindings.ports_are_bound(node, { 25 }) }, { true, "all are bound to 10.9.0.100, fd00::100" })
-    equal({ bindings.ports_are_bound(node, { 25, 143 }) }, { false, "not bound to fd00::100: 143" })
+    equal({ bindings.ports_use_only_floating_ip(node, { 25 }) }, { true, "all are bound to 10.9.0.100, fd00::100" })
+    equal({ bindings.ports_use_only_floating_ip(node, { 25, 143 }) }, { false, "not bound to fd00::100: 143" })
     local spec = { cluster = {}, mail = {}, ports = {}, licence_days = 1, api = { tls_ports = "", web_port = 0 } }
     for _, one in ipairs(host.require "smartermail_checks".checks(spec)) do
         if one.name == "nlb-address" then
@@ -96,8 +97,8 @@ end)
 local api = { api_url = "https://mail.example.org/", api_user = 'ad"min', api_secret = "admin", api_every = 30,
     spool_growth = 100, spool_over = 120, licence_days = 14, licence_every = 3600 }
 
--- Probes, with answers by the end of the path; what is no table is sent as it is.
-local function api_with(answers, more)
+-- Creates the API probes. `answers` is indexed by the last part of the URL; a string is the response body.
+local function make_api_probes(answers, more)
     local set, logs = {}, {}
     for key, value in pairs(api) do
         set[key] = value
@@ -116,7 +117,7 @@ local function api_with(answers, more)
     return host, host.require "smartermail".api_probes(set), host.node("server01", { owns_group = true }), logs
 end
 
-test("api: none without address, user and secret", function()
+test("api: there are no probes without URL, user and secret", function()
     for _, name in ipairs { "api_url", "api_user", "api_secret" } do
         local set = {}
         for key, value in pairs(api) do
@@ -126,8 +127,8 @@ test("api: none without address, user and secret", function()
     end
 end)
 
-test("api: it logs in with the secret in the body, once, and asks on the floating address", function()
-    local host, probes, node = api_with { services = '{"services":{"smtp":true,"xmpp":false}}' }
+test("api: logs in once with the secret in the body, and connects to the floating address", function()
+    local host, probes, node = make_api_probes { services = '{"services":{"smtp":true,"xmpp":false}}' }
     equal({ probes.api.run(node) }, { true, "switched off: xmpp" })
     probes.api.run(node)
     local login, ask = host.requests[1], host.requests[2]
@@ -137,24 +138,24 @@ test("api: it logs in with the secret in the body, once, and asks on the floatin
     equal({ ask.url, ask.headers.Authorization, ask.connect_to },
         { "https://mail.example.org/api/v1/settings/sysadmin/services", "Bearer t0ken", "10.9.0.100" })
     equal(#host.requests, 3)
-    host.time = host.time + 700 -- its time is over
+    host.time = host.time + 700 -- the token has expired
     probes.api.run(node)
     equal(#host.requests, 5)
 end)
 
-test("api: only services that must run are missed", function()
+test("api: only a required service fails the probe", function()
     local answers = { services = '{"services":{"smtp":true,"xmpp":false}}' }
-    local _, probes, node = api_with(answers, { api_services = "smtp, xmpp" })
+    local _, probes, node = make_api_probes(answers, { api_services = "smtp, xmpp" })
     equal({ probes.api.run(node) }, { false, "not running: xmpp" })
     answers.services = '{"services":{"smtp":true}}'
     equal({ probes.api.run(node) }, { nil, 'the API knows no service "xmpp"' })
     answers.services = '{"services":{"smtp":true,"xmpp":true}}'
-    equal({ probes.api.run(node) }, { true, "all its services run" })
+    equal({ probes.api.run(node) }, { true, "all services of SmarterMail run" })
 end)
 
-test("api: what it does not say is unknown, not failed", function()
+test("api: an invalid response is unknown, not failed", function()
     local answers, said = {}, {}
-    local host, probes, node = api_with(answers, { api_services = "smtp" })
+    local host, probes, node = make_api_probes(answers, { api_services = "smtp" })
     for i, answer in ipairs { "<html>", "[]", "null", '{"services":5}', '{"success":false}', { code = 500 },
         { code = 401 }, { unknown = true, code = -1, detail = "no route" } } do
         answers.services = answer
@@ -162,26 +163,26 @@ test("api: what it does not say is unknown, not failed", function()
         equal(so, nil)
         said[i] = why
     end
-    equal(said[1], "the API: no JSON: no value at byte 1")
-    equal(said[3], "the API: it is null")
+    equal(said[1], "invalid API response: invalid JSON: no value at byte 1")
+    equal(said[3], "invalid API response: the JSON value is null")
     equal(said[7], "the API's token has expired")
-    equal(said[8], "the API: no route")
-    equal(#host.requests, 10) -- after 401 it logged in again
+    equal(said[8], "API request failed: no route")
+    equal(#host.requests, 10) -- includes a new login after the 401
     answers["authenticate-user"] = { code = 403, detail = "HTTP status 403" }
     answers.services = { code = 401 }
     probes.api.run(node)
     equal({ probes.api.run(node) }, { nil, "API login failed: HTTP status 403" })
     local requests = #host.requests -- brute force rules count refused logins
-    says(select(2, probes.api.run(node)), "HTTP status 403 (next login within 900 s")
+    contains(select(2, probes.api.run(node)), "HTTP status 403 (next login within 900 s")
     equal(#host.requests, requests)
     host.time = host.time + 901
     answers["authenticate-user"] = '{"success":false}'
-    equal({ probes.api.run(node) }, { nil, "API login failed: it gives no token" })
+    equal({ probes.api.run(node) }, { nil, "API login failed: the login response has no access token" })
 end)
 
-test("api: a spool grows when it was shorter all the time before", function()
+test("api: the spool grows if it was shorter during the whole period", function()
     local answers = {}
-    local host, probes, node, logs = api_with(answers)
+    local host, probes, node, logs = make_api_probes(answers)
     local function status(default, waiting)
         answers["spool-message-counts"] = ('{"counts":{"default":%d,"waiting":%d},"success":true}'):format(default,
             waiting)
@@ -190,12 +191,12 @@ test("api: a spool grows when it was shorter all the time before", function()
         return so, why, value
     end
     equal({ status(10, 0) }, { true, "10 messages in the spool", 10 })
-    equal({ (status(500, 100)) }, { true }) -- so many at once, but not for long enough
+    equal({ (status(500, 100)) }, { true }) -- a large increase, but not for long enough
     local so, why = status(60, 60)
     equal({ so, why }, { false, "120 messages in the spool, 110 more than 120 s ago" })
     equal(logs, { "alert: the spool grows on server01: 120 messages in the spool, 110 more than 120 s ago" })
     so = status(900, 0)
-    equal({ so, #logs }, { true, 1 }) -- the first of these 120 s was higher than what came after it
+    equal({ so, #logs }, { true, 1 }) -- the first count of these 120 s was higher than a later one
     equal({ status(900, 0) }, { false, "900 messages in the spool, 780 more than 120 s ago", 900 })
     equal(#logs, 2)
     answers["spool-message-counts"] = '{"counts":{"a":1e999,"b":2.7}}'
@@ -205,18 +206,18 @@ test("api: a spool grows when it was shorter all the time before", function()
     equal({ probes.spool.run(node) }, { true, "38 messages in the spool", 38 })
 end)
 
-test("api: another active node begins to count anew", function()
+test("api: the spool history restarts with a new active node", function()
     local answers = { ["spool-message-counts"] = '{"counts":{"default":1}}' }
-    local host, probes, node = api_with(answers)
+    local host, probes, node = make_api_probes(answers)
     probes.spool.run(node)
     host.time = host.time + 200
     answers["spool-message-counts"] = '{"counts":{"default":5000}}'
     equal((probes.spool.run(host.node("server02", {}))), true)
 end)
 
-test("api: days of the licence, however they are called", function()
+test("api: the licence's remaining days are found under any field name", function()
     local answers = {}
-    local host, probes, node, logs = api_with(answers)
+    local host, probes, node, logs = make_api_probes(answers)
     host.wall = 1795564800 -- 2026-11-25
     for answer, wanted in pairs {
         ['{"notifications":[{"daysRemaining":300},{"daysRemaining":20}]}'] = { true, 20 },
@@ -227,13 +228,13 @@ test("api: days of the licence, however they are called", function()
         ['{"days":1e999}'] = { true },
         ['{"daysUntilUpgradeProtectionExpires":3,"isUpgradeProtectionExpired":false}'] = { true },
     } do
-        host.time = host.time + 3600 -- it is not asked more often
+        host.time = host.time + 3600 -- the result is cached for an hour
         answers["license-notifications"] = answer
         local so, why, left = probes.licence.run(node)
         equal({ so, left }, wanted, answer .. " " .. why)
     end
     equal(#logs > 0, true)
-    says(logs[1], "alert: the licence runs out on server01: the licence ends in ")
+    contains(logs[1], "alert: the licence runs out on server01: the licence ends in ")
     host.time = host.time + 3600
     answers["license-notifications"] = '{"daysLeft":3}'
     equal({ (probes.licence.run(node)) }, { false })
@@ -249,11 +250,11 @@ test("api: days of the licence, however they are called", function()
     answers["license-notifications"] = { code = 500 }
     host.time = host.time + 3600
     equal({ (probes.licence.run(node)) }, { nil })
-    answers["license-notifications"] = '{"daysLeft":300}' -- what could not be asked is asked again
+    answers["license-notifications"] = '{"daysLeft":300}' -- a failed request is not cached
     equal({ (probes.licence.run(node)) }, { true })
 end)
 
-test("the licence is a check, by the API, by hand, or unknown", function()
+test("the licence check uses the API or licence_until, or is unknown", function()
     local function licence(host, more)
         local spec = { mail = {}, ports = {}, old_paths = {}, api = {}, licence_days = 14, failover_file = "x" }
         for key, value in pairs(more) do
@@ -266,11 +267,11 @@ test("the licence is a check, by the API, by hand, or unknown", function()
         end
     end
     local answers = { ["license-notifications"] = '{"daysLeft":9}' }
-    local host, _, node = api_with(answers)
+    local host, _, node = make_api_probes(answers)
     host.group.nodes = { node }
     host.wall = 1795564800 -- 2026-11-25
     local said = licence(host, { api = api })
-    equal({ said[1], said[2], said[3] }, { false, "the licence ends in 9 days" }) -- the advice is the check's own
+    equal({ said[1], said[2], said[3] }, { false, "the licence ends in 9 days" }) -- the check's default advice applies
     answers["license-notifications"] = '{"daysLeft":300}'
     equal(licence(host, { api = api })[1], true)
     equal({ licence(host, { licence_until = "2026-12-09" })[1], licence(host, { licence_until = "2026-12-08" })[1] },
@@ -278,26 +279,26 @@ test("the licence is a check, by the API, by hand, or unknown", function()
     equal(licence(host, { licence_until = "2026-12-08" })[2], "until 2026-12-08, 13 days")
     said = licence(host, {})
     equal(said[1], nil)
-    says(said[3], "licence_until")
+    contains(said[3], "licence_until")
     for _, wrong in ipairs { "next year", "2027-02-30", "2027-02-29", "2027-13-01", "2027-00-01", "2027-01-00",
         "2027-01-01T00:00" } do
         local read, why = pcall(licence, host, { licence_until = wrong })
         equal(read, false)
-        says(why, ("licence_until: there is no date %q"):format(wrong))
+        contains(why, ("licence_until: %q is not a valid date"):format(wrong))
     end
     equal(licence(host, { licence_until = "2028-02-29" })[1], true)
 end)
 
 -- ---- JSON ------------------------------------------------------------------------------------------
 
-test("json: what is there is read, and nothing else", function()
+test("json: valid JSON is parsed, and invalid JSON is rejected", function()
     local json = minihost.new {}.require "json"
     local value = json.read '\t{"a":[1, -2.5e1, null, true], "b\\u00e4":"\\ud83d\\udce7\\n/\\/", "c":{"d":""},"e":null}'
     equal({ value.a[1], value.a[2], tostring(value.a[3]), value.a[4], value["b\u{E4}"], value.c.d, value.e },
         { 1, -25.0, "null", true, "\u{1F4E7}\n//", "" })
     equal({ json.read "[]", json.read '"x"', json.read "false" }, { {}, "x", false })
     for text, why in pairs {
-        [""] = "no value at byte 1", ["{"] = "a name in quotes is missing at byte 2", ["[1,]"] = "no value at byte 4",
+        [""] = "no value at byte 1", ["{"] = "a quoted JSON key is missing at byte 2", ["[1,]"] = "no value at byte 4",
         ["{\"a\" 1}"] = "a colon is missing at byte 6", ["01"] = "no value", ["1."] = "no value", ["+1"] = "no value",
         ["[1 2]"] = "a comma or ] is missing at byte 4", ["nul"] = "no value", ["1 2"] = "extra text at byte 3",
         ['"a'] = "an unterminated string at byte 1", ['"a\nb"'] = "an unterminated string",
@@ -306,9 +307,9 @@ test("json: what is there is read, and nothing else", function()
     } do
         local read, said = json.read(text)
         equal(read, nil)
-        says(said, why)
+        contains(said, why)
     end
-    equal({ json.read "null" }, { nil, "it is null" })
+    equal({ json.read "null" }, { nil, "the JSON value is null" })
     local hostile = 'a"\\\n\0\u{1F4E7}\127'
     equal(json.read(json.quote(hostile)), hostile)
 end)

@@ -1,5 +1,5 @@
--- Baton was faster than the monitoring system. What that one says afterwards moves nothing, whether it
--- names the server that failed or none; the all-clear waits until that one is healthy.
+-- Baton fails over before the monitoring system reacts. The late alarms move nothing, whether or not they name the
+-- failed server. The failback after the all-clear waits until that server is healthy.
 return scenario "the alarm comes after the move" {
     set { alerts = "command", fence = "hook", failback = false },
     at(60,  crash "server01"),
@@ -7,7 +7,7 @@ return scenario "the alarm comes after the move" {
     at(300, recover "server01"),
     at(301, alert.clear { name = "MailDown" }, alert.clear "server01"),
     expect.logged { "server01 is down: nothing: server02 owns the group",
-        "MailDown: nothing: it is about the time before",
+        "MailDown: nothing: the alarm dates from before",
         "server01: all clear: waits: a failback to server01" },
     expect.active("server02", { from = 140, to = 300 }),
     expect.active("server01", { by = 420 }),

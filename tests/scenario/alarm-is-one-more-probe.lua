@@ -1,6 +1,6 @@
--- What the monitoring system says is weighed with all that Baton sees: a server that is said to be down
--- does not get the service back before the all-clear, and then after the usual quiet time.
-return scenario "an alarm is one more probe" {
+-- With alerts = "observe" an alarm counts as a failed probe. The server gets the service back only after the all-clear
+-- and the usual failback delay.
+return scenario "an alarm counts as a failed probe" {
     set { alerts = "observe", failback_after = 60 },
     at(60,  alert.down "server01"),
     at(300, alert.clear "server01"),

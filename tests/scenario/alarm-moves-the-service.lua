@@ -1,5 +1,5 @@
--- The monitoring system sees what Baton does not, and says it again and again: one move there, and one
--- back at the all-clear.
+-- The monitoring system detects a failure that Baton's probes miss, and repeats its alarm. The service moves once, and
+-- moves back once at the all-clear.
 return scenario "an alarm moves the service, the all-clear moves it back" {
     set { alerts = "command", failback_after = 600 },
     at(60,  alert.down("server01", { name = "MailDown" })),

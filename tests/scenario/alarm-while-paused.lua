@@ -1,4 +1,4 @@
--- Patch day: the monitoring system is no operator who accepts a risk.
+-- Unlike an operator's command, an alarm can't move a paused group.
 return scenario "an alarm does not lift a pause" {
     set { alerts = "command" },
     at(50,  pause { reason = "kernel update" }),

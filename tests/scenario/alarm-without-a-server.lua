@@ -1,5 +1,5 @@
--- The monitoring system knows only the service. Its alarm counts once, for who has the baton then: it is
--- late, and says for minutes what was before the move.
+-- An alarm that names no server counts once, against the node that is active then. The monitoring system lags, and
+-- repeats the alarm for minutes after the move.
 return scenario "an alarm that names no server" {
     set { alerts = "command" },
     at(60,  alert.down { name = "MailDown" }),

@@ -1,5 +1,5 @@
--- An alarm that comes and goes moves the service more and more seldom.
-return scenario "the monitoring system can't make up its mind" {
+-- Flap damping lengthens the time between the moves that a flapping alarm causes.
+return scenario "an alarm flaps" {
     set { alerts = "command" },
     at(60,  alert.down "server01"),
     at(120, alert.clear "server01"),

@@ -1,5 +1,5 @@
--- The other direction: nothing reaches the primary, which goes on serving its clients.
-return scenario "answers would arrive but orders do not" {
+-- The link fails in one direction: no packet from the controller reaches the primary, which keeps serving clients.
+return scenario "packets from the controller to the primary are lost" {
     set { fence = "none" },
     at(60,  cut("controller", "server01", { one_way = true })),
     at(360, restore_link("controller", "server01")),

@@ -1,5 +1,5 @@
--- A router on the clients' side breaks. Baton sees the primary well, and it is: a move would not
--- help those clients. This is what one monitor cannot know, written down.
+-- A router on the clients' side fails. The primary is healthy, and the controller can't detect the fault, so nothing
+-- moves. This scenario documents the limitation.
 return scenario "clients cannot reach the primary" {
     at(60,  cut("client", "server01")),
     at(160, restore_link("client", "server01")),

@@ -1,5 +1,5 @@
--- Somebody sets the monitor's clock an hour ahead, then back by two. Baton counts on a clock that
--- nobody can set, and a wrong clock of its own is nothing against the servers.
+-- The controller's wall clock is set one hour ahead, then two hours back. Timers use the monotonic clock, and the
+-- servers must not count as unhealthy because the controller's clock is wrong.
 return scenario "the controller's clock jumps" {
     at(60,  jump_clock("controller", 3600)),
     at(300, jump_clock("controller", -7200)),

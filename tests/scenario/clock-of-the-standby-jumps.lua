@@ -1,5 +1,4 @@
--- The standby's clock is an hour behind. Whatever a policy makes of that, the primary is well and
--- its clients must not notice.
+-- The standby's clock is an hour behind. The primary is healthy, so its clients must not be affected.
 return scenario "the standby's clock jumps" {
     at(60,  jump_clock("server02", -3600)),
     at(400, jump_clock("server02", 3600)),

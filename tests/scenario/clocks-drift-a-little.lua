@@ -1,4 +1,4 @@
--- An ordinary crystal, an hour without time service: 50 millionths, not a fifth of a second.
+-- An hour of ordinary clock drift without NTP: 50 ppm, or less than 0.2 s.
 return scenario "clocks drift a little" {
     at(10, drift_clock("server01", 50)),
     at(10, drift_clock("controller", -20)),

@@ -1,6 +1,6 @@
--- After a power cut the monitor is up in seconds and the servers need minutes. It does not fence
--- a room full of booting machines for nothing, or if it does, the service still comes back.
-return scenario "the monitor boots long before the servers" {
+-- After a power cut the controller boots in seconds, and the servers need minutes. The service must come back without
+-- an operator.
+return scenario "the controller boots long before the servers" {
     set { fence = "none" },
     at(60,  kill_daemon {}, crash "server01", crash "server02"),
     at(300, start_daemon()),

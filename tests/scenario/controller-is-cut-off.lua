@@ -1,6 +1,6 @@
--- The cable of the monitor itself is pulled: it sees nobody, not even the gateway. Everybody else
--- is well, so nothing may move, and above all nobody may be fenced.
-return scenario "the controller is the one that is cut off" {
+-- The controller loses its network and reaches neither the nodes nor the gateway. The nodes are healthy, so nothing may
+-- move and no node may be fenced.
+return scenario "the controller loses its network" {
     set { fence = "hook" },
     at(60,  cut("controller", "server01"), cut("controller", "server02"), cut("controller", "gateway")),
     at(360, restore_link("controller", "server01"), restore_link("controller", "server02"),

@@ -1,6 +1,6 @@
--- Frozen between grant and start for a minute: the answers of before are late, and the move is
--- still brought to an end.
-return scenario "the monitor is suspended during a move" {
+-- The controller is suspended for a minute between the grant and the start. Earlier responses arrive late, and the move
+-- must still finish.
+return scenario "the controller is suspended during a move" {
     set { restarts = 0, failback = false },
     at(60, crash_service "server01"),
     at(step("grant", { on = "server02" }), hang "controller"),

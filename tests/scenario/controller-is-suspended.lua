@@ -1,6 +1,6 @@
--- The virtual machine of the monitor is frozen for ten minutes and goes on as if no time had
--- passed. All it knows is old; it looks again before it acts.
-return scenario "the monitor is suspended" {
+-- The controller's virtual machine is suspended for ten minutes, and its clock stands still. Its observations are stale
+-- when it resumes, so it checks the nodes again before it acts.
+return scenario "the controller is suspended" {
     set { fence = "hook" },
     at(60,  hang "controller"),
     at(660, recover "controller"),

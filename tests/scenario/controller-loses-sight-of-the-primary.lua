@@ -1,6 +1,6 @@
--- Only the link between monitor and primary is broken; clients still reach it. With nobody to
--- fence, the primary serves on, and nothing has to be done when the link is repaired.
-return scenario "the controller loses sight of the primary" {
+-- Only the link between the controller and the primary fails; clients still reach the primary. Without a fence the
+-- primary keeps serving, and no action is needed when the link is restored.
+return scenario "the controller can't reach the primary" {
     set { fence = "none" },
     at(60,  cut("controller", "server01")),
     at(360, restore_link("controller", "server01")),

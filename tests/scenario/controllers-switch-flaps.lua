@@ -1,6 +1,6 @@
--- A switch reboots every minute for ten minutes. Whatever is seen through it, the service stays
--- where it is, because the gateway behind the same switch is silent in the same moments.
-return scenario "the monitor's switch flaps" {
+-- The controller's switch reboots every minute. The service must not move, because the gateway behind the same switch
+-- is unreachable at the same times.
+return scenario "the controller's switch flaps" {
     set { fence = "hook" },
     at(60,  cut("controller", "server01"), cut("controller", "server02"), cut("controller", "gateway")),
     at(75,  restore_link("controller", "server01"), restore_link("controller", "server02"),

@@ -1,5 +1,4 @@
--- The monitor reboots, and the primary dies meanwhile. With the daemon down nothing can move; as
--- soon as it is back it sees what happened, without a person.
+-- The primary crashes while the controller reboots. batond must fail over as soon as it runs again.
 return scenario "the daemon is down while the primary dies" {
     set { fence = "hook", failback = false },
     at(60,  kill_daemon {}),

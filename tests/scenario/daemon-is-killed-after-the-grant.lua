@@ -1,5 +1,4 @@
--- Killed when the grant is done and the start has begun. An interrupted move is not forgotten: it
--- goes on where it was.
+-- batond is killed after the grant, when the start has begun. The interrupted move continues after the restart.
 return scenario "the daemon is killed after the grant" {
     set { restarts = 0, failback = false },
     at(60, crash_service "server01"),

@@ -1,5 +1,5 @@
--- kill -9 of the daemon while all is well. The service goes on; the restarted daemon finds its
--- active node by the record and touches nothing.
+-- batond gets SIGKILL while the group is healthy. The restarted daemon reads the active node from its journal and runs
+-- no command.
 return scenario "the daemon is killed and restarted" {
     at(60,  kill_daemon { restart = 5 }),
     at(120, kill_daemon { restart = 60, records = "lost" }),

@@ -1,5 +1,5 @@
--- Killed right after it ordered the power off. Whether the fence has worked is not known any more,
--- so it is done again: off is off.
+-- batond is killed right after it has sent the power-off. The result of the fence is unknown after the restart, so the
+-- fence is repeated, which is harmless.
 return scenario "the daemon is killed as it fences" {
     set { fence = "hook", failback = false },
     at(60, hang "server01"),

@@ -1,4 +1,4 @@
--- The same, but what was written last never reached the disk. The grant never was.
+-- batond is killed at the grant, and its last journal records, including the grant, never reach the disk.
 return scenario "the daemon is killed at the grant and forgets it" {
     set { restarts = 0, failback = false },
     at(60,  crash_service "server01"),

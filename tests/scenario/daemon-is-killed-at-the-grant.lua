@@ -1,5 +1,4 @@
--- Killed in the moment in which the baton changes hands, once with its last records and once
--- without. Either way one server ends up with it, and nobody else.
+-- batond is killed as it grants ownership. Exactly one node must own the group afterwards.
 return scenario "the daemon is killed at the grant" {
     set { restarts = 0, failback = false },
     at(60,  crash_service "server01"),

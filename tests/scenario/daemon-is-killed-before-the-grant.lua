@@ -1,5 +1,4 @@
--- Killed while it looks whether the old primary is out: the move has come to nothing yet, and the
--- next daemon begins anew.
+-- batond is killed while it checks that the old primary has stopped. The restarted daemon begins the move again.
 return scenario "the daemon is killed before the grant" {
     set { restarts = 0, failback = false },
     at(60, crash_service "server01"),

@@ -1,5 +1,5 @@
--- The old primary dies while the standby is tried. The service stays on the standby, and nobody insists.
-return scenario "a drill whose way back is not clear" {
+-- The primary crashes while a drill tests the standby. The service stays on the standby, and the drill ends.
+return scenario "a drill can't move back" {
     set { failback = false },
     at(60, drill()),
     at(62, crash "server01"),

@@ -1,4 +1,4 @@
--- The first Sunday of the month: there and back, each for as long as a planned move takes.
+-- A monthly drill moves the service to the standby and back. Each outage is that of a planned move.
 return scenario "a drill" {
     set { failback = false },
     at(60, drill { reason = "monthly" }),

@@ -1,4 +1,4 @@
--- The operator does not want to wait for the quiet time.
+-- The operator fails back without waiting for the failback delay.
 return scenario "a failback by command" {
     set { restarts = 0, failback = false },
     at(60,  crash_service "server01"),

@@ -1,4 +1,4 @@
--- failback = false: the old primary is well for half an hour, and nothing moves until somebody wants it.
+-- With failback = false the service does not move back, although the old primary is healthy for half an hour.
 return scenario "the failback is switched off" {
     set { fence = "hook", failback = false },
     at(60,  crash "server01"),

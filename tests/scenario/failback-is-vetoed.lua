@@ -1,5 +1,4 @@
--- The hook vetoes the failback all night. The service stays where it is, Baton asks again now and
--- then, and in the morning it moves.
+-- A hook vetoes the failback for a long time. Baton retries periodically, and fails back when the veto ends.
 return scenario "a failback is vetoed" {
     set { restarts = 0, failback_after = 60 },
     at(50,  veto()),

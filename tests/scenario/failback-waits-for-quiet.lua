@@ -1,6 +1,6 @@
--- The old primary is back and dies again before it was well for long enough. A failback in
--- between would have cost two more moves.
-return scenario "the failback waits for quiet" {
+-- The old primary recovers, and crashes again within the failback delay. An early failback would have cost two more
+-- moves.
+return scenario "the failback waits until the primary is stable" {
     set { fence = "hook", failback_after = 120 },
     at(60,  crash "server01"),
     at(200, recover "server01"),

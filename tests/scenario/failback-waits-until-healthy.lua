@@ -1,5 +1,5 @@
--- The old primary is up again, but without its share. Neither the policy nor an operator moves
--- the service to where it could not work; with the share it goes back.
+-- The old primary boots without its share. Neither the policy nor an operator can move the service to it until the
+-- share is back.
 return scenario "the failback waits until the server is healthy" {
     set { fence = "hook", failback_after = 60, share_every = 5 },
     at(60,  crash "server01"),

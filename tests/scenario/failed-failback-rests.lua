@@ -1,6 +1,6 @@
--- The failback fails at its start on the primary. The service goes back to where it was well, and
--- the next try does not follow at once.
-return scenario "a failed failback rests" {
+-- The failback fails during the start on the primary. The service returns to the standby, and the next attempt follows
+-- after a back-off.
+return scenario "a failed failback backs off" {
     set { restarts = 0, fence = "hook", failback_after = 60 },
     at(60,  crash_service "server01"),
     at(step("grant", { on = "server01" }), hang "server01"),

@@ -1,5 +1,5 @@
--- The rack's power switch and the standby are on one fuse. The primary hangs: it can't be fenced,
--- and nobody could take over. When the fuse is back, so is the service.
+-- The power switch and the standby are on one fuse, which blows. Then the primary hangs: it can't be fenced, and no
+-- node could take over. The service must return after the fuse is replaced.
 return scenario "the fence and the standby fail together" {
     set { fence = "hook", failback = false },
     at(60,  crash "server02", fence_fails()),

@@ -1,5 +1,5 @@
--- The power switch does not answer. A fence that fails confirms nothing, so nothing is started;
--- when it is repaired, the operator's resume is enough, and without it the fence is tried again some minutes later.
+-- The power switch does not respond. A failed fence confirms nothing, so nothing is started. After the repair, a resume
+-- retries the fence at once; otherwise it is retried some minutes later.
 return scenario "the fence fails" {
     set { fence = "hook", failback = false },
     at(50,  fence_fails()),

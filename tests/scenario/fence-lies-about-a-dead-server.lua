@@ -1,6 +1,5 @@
--- The fence reports success and does nothing. Over a server that is dead that does no harm, and
--- when it boots again it finds that the baton is elsewhere.
-return scenario "the fence lies about a dead server" {
+-- The fence reports success and does nothing. This is harmless for a crashed server, which rejoins as a standby.
+return scenario "the fence of a dead server wrongly reports success" {
     set { fence = "hook", failback = false },
     at(50,  fence_lies()),
     at(60,  crash "server01"),

@@ -1,6 +1,6 @@
--- The operator knows better: the standby is called unhealthy, but its share is not needed tonight.
--- Without force the move is refused; with it, and a reason, it is made, and the policy does not
--- undo it in the next moment. But what fails there later is a reason to move.
+-- The standby is unhealthy, but the operator knows that its share is not needed. The move is refused without force.
+-- With force and a reason it is made, and the policy does not undo it. A later failure on that node still causes a
+-- failover.
 return scenario "a forced failover" {
     set { restarts = 0, failback = false, share_every = 5 },
     at(50,  lose_share "server02"),

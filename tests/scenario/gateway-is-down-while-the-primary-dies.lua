@@ -1,5 +1,5 @@
--- The gateway and the ping host behind it are silent, so Baton cannot tell whether it is itself cut
--- off, and waits. When the gateway answers again, the dead primary is replaced.
+-- The gateway and the ping host are unreachable, so the controller may be isolated itself, and waits. When the gateway
+-- responds again, the standby takes over from the dead primary.
 return scenario "the gateway is down while the primary dies" {
     set { fence = "hook", failback = false },
     at(60,  cut("controller", "gateway")),

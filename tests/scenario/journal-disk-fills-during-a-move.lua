@@ -1,5 +1,5 @@
--- The disk fills between the stop on one server and the start on the other. The move waits where
--- it is, with nobody serving, and ends when there is room.
+-- The journal's disk fills between the stop on one server and the start on the other. The move waits, with the service
+-- down, and finishes when disk space is available.
 return scenario "the disk of the journal fills during a move" {
     set { restarts = 0, failback = false },
     at(60,  crash_service "server01"),

@@ -1,6 +1,5 @@
--- The disk of the journal is full when the daemon starts and adopts who serves. That was never
--- written down, so the daemon that is started again does not know of it: it must not take its own
--- word, which the servers remember, for that of a second controller.
+-- The journal's disk is full when batond starts and adopts the serving node, so the adoption is not recorded. After a
+-- restart, batond must not mistake its own fencing tokens on the nodes for those of a second controller.
 return scenario "the disk of the journal is full at the start" {
     at(0,   fill_disk()),
     at(30,  kill_daemon { restart = 5 }),

@@ -1,5 +1,5 @@
--- The disk of the journal is full when the service dies. What cannot be written down is not done;
--- when there is room, the move is made by itself.
+-- The journal's disk is full when the service crashes. A move that can't be recorded does not begin. It begins
+-- automatically when disk space is available.
 return scenario "the disk of the journal is full" {
     set { restarts = 0, failback = false },
     at(50,  fill_disk()),

@@ -1,5 +1,4 @@
--- The lease store cannot be reached. The record is in the journal of the one controller: a store
--- that is down is no reason to move.
+-- The lease store is unreachable. A single controller keeps its state in the journal, so nothing moves.
 return scenario "the lease store is cut off" {
     at(60,  cut("controller", "store")),
     at(300, restore_link("controller", "store")),

@@ -1,5 +1,5 @@
--- A key was removed from the active node: Baton can't log in any more. Clients are served all the same, and nothing
--- is moved or fenced.
+-- An SSH key was removed from the active node, so Baton can't log in. Clients are still served, and nothing is moved or
+-- fenced.
 return scenario "the login is refused" {
     set { fence = "hook", failback = false },
     at(60, refuse_login "server01"),

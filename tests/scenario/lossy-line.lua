@@ -1,6 +1,6 @@
--- One packet in twenty is lost between monitor and primary for an hour. Patient probes see the
--- delay of a packet that comes again, not a dead server.
-return scenario "a lossy line" {
+-- 5 % of the packets between controller and primary are lost for an hour. Probes with a long timeout tolerate the
+-- retransmissions.
+return scenario "a link loses one packet in twenty" {
     set { every = 5, timeout = 4, fence = "hook" },
     at(60, lossy("controller", "server01", 0.05)),
     at(3660, restore_link("controller", "server01")),

@@ -1,5 +1,4 @@
--- The whole room had no power. Baton starts, sees that nobody serves, and starts the preferred
--- server: once, there, and not before it has looked at all of them.
+-- After a power cut the service runs nowhere. Baton checks all nodes, and then starts it once, on the preferred node.
 return scenario "nobody serves at the start" {
     running {},
     expect.active("server01", { by = 45 }),

@@ -1,6 +1,6 @@
--- The link is broken in one direction only: orders reach the primary, its answers are lost. What
--- cannot be confirmed has not happened, and nobody else is started.
-return scenario "orders arrive but answers do not" {
+-- The link fails in one direction: requests reach the primary, but its responses are lost. The stop can't be confirmed,
+-- so no other node is started.
+return scenario "packets from the primary to the controller are lost" {
     set { fence = "none" },
     at(60,  cut("server01", "controller", { one_way = true })),
     at(360, restore_link("server01", "controller")),

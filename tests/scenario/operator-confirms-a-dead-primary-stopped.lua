@@ -1,6 +1,6 @@
--- A technician has pulled the plug and says so. That word is what Baton waits for: the standby
--- serves at once, and the old primary, back from the workshop, joins as a standby.
-return scenario "an operator confirms a dead primary out" {
+-- A technician unplugs the primary and runs confirm-stopped. The standby takes over at once, and the repaired primary
+-- later rejoins as a standby.
+return scenario "an operator confirms that a dead primary is stopped" {
     set { fence = "none", failback = false },
     at(60,  crash "server01"),
     at(180, confirm_stopped("server01", { reason = "the plug is pulled" })),

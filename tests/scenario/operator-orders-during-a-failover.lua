@@ -1,6 +1,6 @@
--- The operator sees the outage too and orders a failover while one is under way. Two recoveries at
--- once have broken more services than one fault: the order is refused, with the reason.
-return scenario "an operator orders a failover during a failover" {
+-- The operator requests a failover while one is in progress. The command is refused with that reason, because two
+-- concurrent recoveries would interfere.
+return scenario "an operator requests a failover during a failover" {
     set { restarts = 0, failback = false },
     at(60, crash_service "server01"),
     at(step("status", { on = "server01" }), failover { to = "server02", reason = "it is down!" }),

@@ -1,5 +1,4 @@
--- The daemon is restarted during maintenance. A pause is the operator's word: it must not be
--- forgotten with the process.
+-- batond is restarted while the group is paused. The pause must persist.
 return scenario "a pause survives a restart of the daemon" {
     set { fence = "hook", failback = false },
     at(50,  pause { reason = "patch day" }),

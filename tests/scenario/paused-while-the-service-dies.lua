@@ -1,5 +1,5 @@
--- Maintenance: the group is paused, and the service goes down by hand or by mistake. Baton says
--- what it sees and keeps its hands off; resumed, it looks afresh and brings the service back.
+-- The service stops while the group is paused. Baton reports this and takes no action. After the resume it checks the
+-- nodes again and starts the service.
 return scenario "the group is paused while the service dies" {
     set { restarts = 0, failback = false },
     at(50,  pause { reason = "patch day" }),

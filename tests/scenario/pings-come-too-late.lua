@@ -1,5 +1,5 @@
--- Each ping fails on such a line, and all else is answered: that is no dead server, and no reason to fence.
-return scenario "pings come too late" {
+-- Every ping times out on the slow link, but all other requests succeed. The server must not be fenced.
+return scenario "pings time out on a slow link" {
     set { fence = "hook" },
     at(60,  slow("controller", "server01", 0.03)),
     expect.never "a fence",

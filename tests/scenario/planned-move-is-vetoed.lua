@@ -1,5 +1,4 @@
--- A backup runs, and a hook says so before the move. Nothing is touched; the next try, after the
--- backup, goes through.
+-- A hook vetoes the move because a backup runs. Nothing is stopped, and the next attempt after the backup succeeds.
 return scenario "a planned move is vetoed" {
     set { failback = false },
     at(50,  veto()),

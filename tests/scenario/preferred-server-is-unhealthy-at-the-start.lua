@@ -1,5 +1,5 @@
--- Nobody serves, and the preferred server has lost its share. Waiting for it would be waiting for
--- ever: the next one is started, and the first takes over when it is well for long enough.
+-- The service runs nowhere, and the preferred server has lost its share. The other server is started, and the preferred
+-- one takes over when it has been healthy for long enough.
 return scenario "the preferred server is unhealthy at the start" {
     set { share_every = 2, failback_after = 60 },
     running {},

@@ -1,6 +1,6 @@
--- A silent server may be dead or merely out of sight. Without a fence Baton must not guess: it
--- keeps the service down, says so, and goes on by itself as soon as the server is back.
-return scenario "the primary dies and nobody can fence it" {
+-- An unreachable server may be dead or still running. Without a fence Baton keeps the service down, raises an alarm,
+-- and continues automatically when the server is back.
+return scenario "the primary dies, and there is no fence" {
     set { fence = "none", failback = false },
     at(60,  crash "server01"),
     at(400, recover "server01"),

@@ -1,5 +1,5 @@
--- The plainest bad day: the primary loses power, and comes back in the afternoon.
--- The standby must take over once it is certain, and give the service back when all is quiet.
+-- The basic failure: the primary loses power and boots again later. The standby must take over after the fence, and
+-- fail back after the failback delay.
 return scenario "the primary dies at lunch" {
     set { fence = "hook", failback_after = 60 },
     at(60,  crash "server01"),

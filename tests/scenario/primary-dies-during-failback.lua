@@ -1,5 +1,4 @@
--- The primary is back, takes the service, and dies in that very moment. What was a planned move
--- has become a failure: the standby takes the service again.
+-- The primary crashes as it is granted ownership in a failback. The standby must take the service again.
 return scenario "the primary dies during the failback" {
     set { fence = "hook", failback_after = 60 },
     at(60,  crash "server01"),

@@ -1,5 +1,5 @@
--- A pause is forgotten by those who made it. The primary dies in it: Baton says so in its log and
--- waits; the moment it is resumed, the service comes back.
+-- The primary crashes while the group is still paused by mistake. Baton logs the failure and waits. The service returns
+-- as soon as the group is resumed.
 return scenario "the primary dies in a forgotten pause" {
     set { fence = "hook", failback = false },
     at(50,   pause { reason = "patch day" }),

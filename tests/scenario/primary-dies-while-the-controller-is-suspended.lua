@@ -1,5 +1,5 @@
--- The primary dies while the monitor is frozen. The service is back soon after the monitor is.
-return scenario "the primary dies while the monitor is suspended" {
+-- The primary crashes while the controller is suspended. The service returns soon after the controller resumes.
+return scenario "the primary dies while the controller is suspended" {
     set { fence = "hook", failback = false },
     at(60,  hang "controller"),
     at(120, crash "server01"),

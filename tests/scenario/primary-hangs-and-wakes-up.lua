@@ -1,5 +1,5 @@
--- The primary hangs for five minutes with nobody to fence it, then goes on where it was, its
--- service and its address still up. Had the standby been started, two would serve now.
+-- The primary hangs for five minutes, and there is no fence. It then resumes with its service and address still up.
+-- Starting the standby would have caused a split brain.
 return scenario "the primary hangs and wakes up" {
     set { fence = "none" },
     at(60,  hang "server01"),

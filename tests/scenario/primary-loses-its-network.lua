@@ -1,5 +1,5 @@
--- The switch port of the primary dies: nobody reaches it, yet it runs and believes that it
--- serves. It is fenced, and stays off until somebody starts it.
+-- The primary's switch port fails, so the primary is unreachable but still runs the service. It is fenced, and stays
+-- off until an operator starts it.
 return scenario "the primary loses its network" {
     set { fence = "hook", failback = false },
     at(60,  cut("controller", "server01"), cut("client", "server01"), cut("gateway", "server01"),

@@ -1,5 +1,5 @@
--- A reboot in less time than the probes need to be sure. The service is down on the node that
--- owns the group: somebody must start it again, here or there, without asking a person.
+-- The active node reboots before its probes reach their failure threshold, and the service is down afterwards. It must
+-- be started again, on either node, without an operator.
 return scenario "the primary reboots quickly" {
     set { fence = "none", failback = false },
     at(60, crash "server01"),

@@ -1,4 +1,4 @@
--- The restart in place fails too. That is the moment to move, not to try for ever.
+-- The restart in place fails, so the service must move instead of being restarted for ever.
 return scenario "the restart in place does not help" {
     set { restarts = 1, failback = false },
     at(60, crash_service "server01", refuse_start "server01"),

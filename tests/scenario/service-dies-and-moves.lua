@@ -1,4 +1,4 @@
--- The same with no restart in place: the standby serves within the time that three probes take.
+-- Restarts in place are disabled. The standby must serve within three probe intervals.
 return scenario "the service dies and moves" {
     set { restarts = 0, failback = false },
     at(60, crash_service "server01"),

@@ -1,6 +1,5 @@
--- The service dies on the primary each time that it has come back. It serves again within seconds each
--- time; but the more often it was moved, the longer it stays where it is, so that it is not tossed to and
--- fro all night.
+-- The service crashes on the primary after each failback, and recovers within seconds each time. Flap damping lengthens
+-- the failback delay with each move.
 return scenario "the service flaps" {
     set { restarts = 0, failback_after = 60 },
     at(60,   crash_service "server01"),

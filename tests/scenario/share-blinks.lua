@@ -1,5 +1,5 @@
--- The share is away for one probe on the primary: a slow disk, not a fault.
-return scenario "the share blinks" {
+-- The share is unavailable on the primary for one probe. A slow disk must not count as a failure.
+return scenario "the share is briefly unavailable" {
     set { share_every = 5 },
     at(60, lose_share "server01"),
     at(68, restore_share "server01"),

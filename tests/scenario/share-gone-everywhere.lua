@@ -1,5 +1,4 @@
--- The server of the share is down, so it is gone on both. No place is better, so nothing moves:
--- a move would only add an outage of its own.
+-- The file server is down, so both nodes lose the share. Nothing moves, since a move would only add an outage.
 return scenario "the share is gone everywhere" {
     set { share_every = 5 },
     at(60,  lose_share()),

@@ -1,4 +1,4 @@
--- The share's own server is full and gives it out read-only to all.
+-- The file server is full, and exports the share read-only to all nodes.
 return scenario "the share is read-only everywhere" {
     set { share_every = 5 },
     at(60,  read_only_share()),

@@ -1,5 +1,5 @@
--- After an error the kernel has mounted the share read-only. Mail can be read and not delivered:
--- that is not well, and the standby can do better.
+-- The primary's kernel has remounted the share read-only after an error. Mail can't be delivered there, so the standby
+-- takes over.
 return scenario "the share is read-only on the primary" {
     set { failback = false, share_every = 5 },
     at(60, read_only_share "server01"),

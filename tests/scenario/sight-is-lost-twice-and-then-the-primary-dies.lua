@@ -1,6 +1,6 @@
--- The monitor loses sight of the primary, twice, and would have moved the service. Then that dies, and
--- a technician says so: it moves then, as if nothing had been.
-return scenario "sight is lost twice, and then the primary dies" {
+-- The controller loses its link to the primary twice, and each failover is blocked. Then the primary crashes, and an
+-- operator confirms that it is stopped. The earlier attempts must not delay the failover.
+return scenario "the link to the primary fails twice, and then the primary dies" {
     set { fence = "none", failback = false },
     at(60,  cut("controller", "server01")),
     at(180, restore_link("controller", "server01")),

@@ -1,6 +1,5 @@
--- The standby is across town: a tenth of a second each way. Slow is not dead, and a move over
--- such a line only takes a little longer.
-return scenario "a slow line" {
+-- The link to the standby has a latency of 0.1 s each way. The standby stays healthy, and a move takes a little longer.
+return scenario "a slow link" {
     set { restarts = 0, failback = false },
     at(10,  slow("controller", "server02", 0.1)),
     at(300, crash_service "server01"),

@@ -1,6 +1,6 @@
--- Two servers serve as Baton comes, and nothing says which may. Stopping either could be the
--- wrong one, so it holds and asks. Once one of them is rebooted, the other is adopted.
-return scenario "two serve at the start, without a record" {
+-- Two nodes serve when Baton first starts, and no record names the owner. Baton might stop the wrong one, so it blocks
+-- the group. After one node has rebooted, the other is adopted.
+return scenario "split brain at the start, without a record" {
     running { "server01", "server02" },
     at(120, crash "server02"),
     at(180, recover "server02"),

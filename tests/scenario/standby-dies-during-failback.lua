@@ -1,5 +1,4 @@
--- The server that gives the service up dies while it is being stopped. The preferred one is
--- well: it must end up serving, with or without a fence in between.
+-- The active node crashes while a failback stops it. The preferred node is healthy, and must end up serving.
 return scenario "the standby dies during the failback" {
     set { fence = "hook", failback_after = 60 },
     at(60,  crash "server01"),

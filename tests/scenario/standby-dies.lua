@@ -1,5 +1,5 @@
--- The standby is lost while the primary is well. Clients must not notice, and nothing is fenced:
--- a server that does not serve is nobody's rival.
+-- The standby crashes while the primary is healthy. Clients must not be affected, and the standby is not fenced,
+-- because it does not run the service.
 return scenario "the standby dies" {
     set { fence = "hook" },
     at(60,  crash "server02"),

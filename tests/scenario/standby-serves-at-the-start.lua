@@ -1,5 +1,5 @@
--- Baton is installed beside a service that runs on the second server. What runs is adopted and
--- touched by nobody; it moves to the preferred server only after the quiet time.
+-- Baton is installed while the service runs on the second server. That instance is adopted unchanged, and moves to the
+-- preferred server only after the failback delay.
 return scenario "the standby serves at the start" {
     set { failback_after = 300 },
     running { "server02" },

@@ -1,7 +1,6 @@
--- The monitor looks around after its start, finds one server stopped, and its machine is
--- suspended. Meanwhile a person starts the service on the other server. What the monitor saw
--- before it slept says nothing any more: it looks again, and does not start a second one.
-return scenario "started by hand while the monitor is suspended" {
+-- The controller starts, sees one node stopped, and is suspended. Meanwhile an operator starts the service on the other
+-- node. The controller must discard its stale observations, and must not start a second instance.
+return scenario "started by hand while the controller is suspended" {
     running {},
     at(0.06, hang "controller"),
     at(30, bring_up("server02", "address"), bring_up("server02", "service")),

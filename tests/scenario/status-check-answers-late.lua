@@ -1,5 +1,5 @@
--- The look that is to confirm the old primary out answers seconds late. Nobody is started before.
-return scenario "a look answers late" {
+-- The status check that confirms the stop of the old primary is seconds late. No node may start before it returns.
+return scenario "a status check returns late" {
     set { restarts = 0, failback = false },
     at(60, refuse_start "server01", crash_service "server01"),
     at(step("status", { on = "server01" }), postpone(3)),

@@ -1,6 +1,6 @@
--- The service dies on the preferred server, and can't be started there. The other one is well all the time:
--- to try the preferred one again costs seconds, and comes more and more seldom.
-return scenario "one server is broken, the other well" {
+-- The service crashes on the preferred server and can't start there. The standby stays healthy. Each failback attempt
+-- costs seconds of outage, so the attempts back off.
+return scenario "one server is broken, and the other is healthy" {
     at(60, crash_service "server01", refuse_start "server01"),
     expect.outage { at_most = 60 },
     ends(7200),

@@ -1,6 +1,6 @@
--- A third of all packets is lost for ten minutes. Whether the service moves is a matter of luck;
--- that only one serves, and that somebody does in the end, is not.
-return scenario "a very lossy line" {
+-- A third of all packets is lost for ten minutes. The service may or may not move, but at most one node may serve, and
+-- one must serve in the end.
+return scenario "a link loses a third of its packets" {
     set { fence = "none", failback = false },
     at(60,  lossy("controller", "server01", 0.35)),
     at(660, restore_link("controller", "server01")),

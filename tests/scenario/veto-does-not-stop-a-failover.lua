@@ -1,5 +1,4 @@
--- The hook that vetoes planned moves is still in place when the primary dies. It has no say in
--- that: a failover is not planned.
+-- A hook vetoes planned moves when the primary crashes. The veto does not apply to a failover.
 return scenario "a veto does not stop a failover" {
     set { fence = "hook", failback = false },
     at(50, veto()),

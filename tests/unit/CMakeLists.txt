@@ -5,10 +5,10 @@ target_link_libraries(check_library PUBLIC $<TARGET_NAME_IF_EXISTS:PkgConfig::CH
 target_include_directories(check_library PUBLIC .)
 add_compile_definitions(SOURCE_DIR="${PROJECT_SOURCE_DIR}" ONE_IN=$<IF:$<BOOL:${BATON_SANITIZE}>,8,1>
                         SANITIZED=$<BOOL:${BATON_SANITIZE}>)
-# The test itself is compiled in half the time; what it tests is as released.
+# Halves the compile time of the tests. The code under test keeps the release flags.
 add_compile_options(-O0 -U_FORTIFY_SOURCE)
 
-# The library of each folder that an #include can begin with, and of each fixture's header.
+# Maps the first directory of an #include, or a fixture's header, to its library.
 foreach(layer base engine system config live sim api check migrate)
   set(library_of_${layer} baton_${layer})
 endforeach()
@@ -28,7 +28,7 @@ endforeach()
 set(path_macros BATON_PATH BATOND_PATH GUARDIAN_PATH RUNNER_PATH WINDOWS_LAB)
 set(path_targets baton batond baton-guardian baton-runner windows_lab)
 
-# add_needs(TARGET FILE…): what those files include, run and replace.
+# add_needs(TARGET FILE…): adds the libraries, programs and --wrap options that the files need to TARGET.
 function(add_needs target)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ARGN})
   foreach(file ${ARGN})
@@ -73,18 +73,18 @@ foreach(file ${tests})
   endif()
 endforeach()
 
-# In a run of all tests it computes for a quarter of an hour, and shares the processors with four others.
+# With --all, test_explore needs 15 minutes of CPU time and shares the processors with four other tests.
 if(NOT BATON_SANITIZE)
   set_tests_properties(test_explore PROPERTIES TIMEOUT 14400)
 endif()
 
 target_sources(test_loader PRIVATE ${PROJECT_SOURCE_DIR}/core/programs/batond/notify.c)
 
-# Here a ticket is old at once, so that each login renews it.
+# Tickets expire at once in this test, so each login renews the ticket.
 target_sources(test_winrm_kerberos PRIVATE ${PROJECT_SOURCE_DIR}/core/live/windows/winrm_ticket.c)
 target_compile_definitions(test_winrm_kerberos PRIVATE TICKET_FRESH_MS=1)
 
-# The same guardian, ended by its first allocation after the start. A sanitizer allocates itself.
+# A build of the guardian that aborts on any allocation after start-up. Not with sanitizers, which allocate.
 if(NOT BATON_SANITIZE)
   add_executable(guardian_strict $<TARGET_OBJECTS:baton-guardian> programs/guardian/guardian_strict.c)
   target_link_libraries(guardian_strict PRIVATE PkgConfig::SECCOMP)
@@ -92,7 +92,7 @@ if(NOT BATON_SANITIZE)
   add_dependencies(test_guardian guardian_strict)
 endif()
 
-# The same tests with a changed row in the machine's table, for tests/tree/machine.
+# Builds of the state machine's tests with one row of the transition table mutated, for tests/tree/machine.
 foreach(test fsm/test_fsm group/test_group group/test_group_lease)
   get_filename_component(name ${test} NAME)
   add_executable(mutant_${name} engine/${test}.c engine/fsm/fsm_mutant.c)

@@ -7,7 +7,7 @@
 
 #define TESTS_MAX 512
 #define TIMEOUT_S 300
-#define SKIPPED   77 /* for ctest */
+#define SKIPPED   77 /* exit code that ctest reports as a skip */
 
 static struct unit_fixture fixture;
 static bool skipping;
@@ -15,7 +15,7 @@ static Suite *suite;
 static TTest tests[TESTS_MAX];
 static int n_tests;
 
-void unit_use(struct unit_fixture next)
+void unit_set_fixture(struct unit_fixture next)
 {
     if (next.obstacle != fixture.obstacle) {
         const char *why = next.obstacle != NULL ? next.obstacle() : NULL;
@@ -28,7 +28,7 @@ void unit_use(struct unit_fixture next)
     fixture = next;
 }
 
-void unit_add(const TTest *test, int count)
+void unit_add_test(const TTest *test, int count)
 {
     TCase *tcase;
 

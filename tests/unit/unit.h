@@ -17,29 +17,31 @@
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof((array)[0])))
 
-/* How tests are run. Every member may be left out. */
+/* Options for a group of tests. Every member is optional. */
 struct unit_fixture {
     void (*set_up)(void), (*tear_down)(void); /* before and after each test, in its process */
-    const char *(*obstacle)(void);            /* why the tests can't run here, or NULL */
+    const char *(*obstacle)(void);            /* returns a reason to skip the tests, or NULL */
     int timeout_s;                            /* default: 300 */
-    int exit_status;                          /* with which the test's process must end */
+    int exit_status;                          /* expected exit status of the test's process */
     bool wide;                                /* too slow for the build with sanitizers */
 };
 
-/* Applies to the tests below it, up to the next FIXTURE. */
-#define FIXTURE(...) UNIT_AT_START(__COUNTER__, unit_use((struct unit_fixture){__VA_ARGS__}))
+/* Sets the options for the following tests, up to the next FIXTURE. */
+#define FIXTURE(...)                                                                               \
+    UNIT_AT_START(__COUNTER__, unit_set_fixture((struct unit_fixture){__VA_ARGS__}))
 
-#define TEST(name)   TEST_EACH(name, 1)
+#define TEST(name) TEST_EACH(name, 1)
 
-/* Runs `count` times, with _i from 0 to count - 1. `count` need not be a constant, and may be 0. */
+/* Defines a test that runs `count` times, with _i from 0 to count - 1. `count` need not be a
+ * constant, and may be 0. */
 #define TEST_EACH(name, count)                                                                     \
     static void name(int _i);                                                                      \
     TEST_AGAIN(name, count)                                                                        \
     static void name(int _i __attribute__((unused)))
 
-/* Runs a test that is declared above once more, with the present fixture. */
+/* Registers an earlier test again, with the current fixture. */
 #define TEST_AGAIN(name, count)                                                                    \
-    UNIT_AT_START(__COUNTER__, unit_add(&(TTest){#name, name, __FILE__, __LINE__}, count))
+    UNIT_AT_START(__COUNTER__, unit_add_test(&(TTest){#name, name, __FILE__, __LINE__}, count))
 
 /* The priority makes the constructors run in the order of the file. */
 #define UNIT_AT_START(number, call) UNIT_CONSTRUCTOR(number, call)
@@ -49,7 +51,7 @@ struct unit_fixture {
         call;                                                                                      \
     }
 
-void unit_use(struct unit_fixture next);
-void unit_add(const TTest *test, int count);
+void unit_set_fixture(struct unit_fixture next);
+void unit_add_test(const TTest *test, int count);
 
 #endif

@@ -1,7 +1,7 @@
--- Accounts, rights, and a session's login at a share. A host passes on only a login by Basic, which has the password.
--- All others reach a share by New-PSDrive alone, unless `delegated` of the share is true.
--- Tests may set host.faults.not_admin, host.policy, host.language = "de", and `user`, `password` and `access` of a
--- share.
+-- Models accounts, rights, and a session's login at a share. Only a Basic login, which has the password, is passed on
+-- to a share. Other logins reach a share only through New-PSDrive, unless the share's `delegated` is true.
+-- Tests may set host.faults.not_admin, host.policy, host.language = "de", and a share's `user`, `password` and
+-- `access`.
 
 local calls = require "calls"
 
@@ -20,7 +20,7 @@ local KNOWN = {
 
 local RIGHTS = { FullControl = 2032127, Modify = 197055, ["Modify, Synchronize"] = 1245631, Read = 131209 }
 
-function accounts.shown(host, name)
+function accounts.localize(host, name)
     return KNOWN[name] and KNOWN[name][host.language] or name
 end
 
@@ -59,7 +59,7 @@ cmdlets["get-acl"] = function(host, args)
     local rules = {}
     for i, one in ipairs(share.access or { { "EXAMPLE\\smartermail", "Modify, Synchronize" } }) do
         rules[i] = calls.object("an access rule", {
-            IdentityReference = calls.account(accounts.shown(host, one[1])), FileSystemRights = RIGHTS[one[2]],
+            IdentityReference = calls.account(accounts.localize(host, one[1])), FileSystemRights = RIGHTS[one[2]],
             AccessControlType = calls.enum(one[3] or "Allow", one[3] and 1 or 0) })
     end
     calls.write(calls.object("a folder's rights", { Access = rules }))

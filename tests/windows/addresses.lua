@@ -10,7 +10,7 @@ local cmdlets = calls.cmdlets
 
 local STATES = { Invalid = 0, Tentative = 1, Duplicate = 2, Deprecated = 3, Preferred = 4 }
 
---- The state of an address that was added to the host; nil if it has none such.
+--- Returns the state of an address that was added to the host, or nil if the host does not have it.
 function addresses.state(host, ip)
     return host.addresses[ip]
         and (host.address_state or host.lab.now() < (host.address_ready_at or 0) and "Tentative" or "Preferred")
@@ -65,7 +65,7 @@ cmdlets["remove-netipaddress"] = function(host, args)
 end
 
 cmdlets["test-connection"] = function(host, args)
-    calls.write(not host.isolated and not args.computername:find "^127%.0%.0%.1%d%d$") -- Those are free.
+    calls.write(not host.isolated and not args.computername:find "^127%.0%.0%.1%d%d$") -- 127.0.0.1xx is unused.
 end
 
 return addresses

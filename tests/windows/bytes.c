@@ -1,4 +1,4 @@
-/* What would be slow in Lua: base64, and the sums of Get-FileHash. */
+/* Base64 decoding and the hashes of Get-FileHash, which would be slow in Lua. */
 #include "lab.h"
 
 #include <lauxlib.h>
@@ -42,7 +42,7 @@ int bytes_sha256(lua_State *L)
     luaL_Buffer buffer;
 
     if (EVP_Digest(bytes, len, sum, &n, EVP_sha256(), NULL) != 1) {
-        return luaL_error(L, "no sum could be made");
+        return luaL_error(L, "can't compute the SHA-256 hash");
     }
     luaL_buffinit(L, &buffer);
     for (i = 0; i < n; i++) {

@@ -15,7 +15,7 @@ calls.lacks = {}
 
 local running, waiting, last_ticket = nil, {}, 0
 
---- The session of the PowerShell that calls; nil if a test asks.
+--- Returns the session of the calling PowerShell, or nil in a direct call from a test.
 function calls.session()
     return running and running.session
 end
@@ -40,7 +40,7 @@ function calls.fail(format, ...)
     calls.throw(format:format(...))
 end
 
-local function typed(letter, number, content)
+local function make_typed(letter, number, content)
     return setmetatable({}, { __index = { encoded = ("%s%d:%s"):format(letter, number, "") .. (content or "") } })
 end
 
@@ -61,25 +61,25 @@ local function encode(value)
     return "l" .. #parts .. ":" .. table.concat(parts)
 end
 
-function calls.bytes(text) return typed("b", #text, text) end
-function calls.time(ticks) return typed("t", ticks) end
-function calls.enum(name, number) return typed("e", number, encode(name)) end
-function calls.account(name) return typed("a", 0, encode(name)) end
+function calls.bytes(text) return make_typed("b", #text, text) end
+function calls.time(ticks) return make_typed("t", ticks) end
+function calls.enum(name, number) return make_typed("e", number, encode(name)) end
+function calls.account(name) return make_typed("a", 0, encode(name)) end
 
---- An object with these properties. `text` is what it becomes in a string.
+--- Returns an object with these properties. `text` is its string representation.
 function calls.object(class, properties, text)
     local parts = {}
     for name, value in pairs(properties) do
         parts[#parts + 1] = not calls.lacks[class .. ": " .. name] and encode(name) .. encode(value) or nil
     end
-    return typed("o", #parts, encode(text or class) .. table.concat(parts))
+    return make_typed("o", #parts, encode(text or class) .. table.concat(parts))
 end
 
 local function advance(call, ...)
     running, call.output = call, {}
     local ok, value = coroutine.resume(call.thread, ...)
     running = nil
-    if not ok and type(value) ~= "table" then -- The model itself is wrong, which no script may hide.
+    if not ok and type(value) ~= "table" then -- A bug in the model, which a script must not be able to hide.
         io.stderr:write("windows_lab: ", debug.traceback(call.thread, value), "\n")
         error(value, 0)
     elseif coroutine.status(call.thread) == "dead" then
@@ -134,7 +134,7 @@ function calls.functions.cmdlet(host, name, parameters)
     end
     host.lab.trace(host, format_cmdlet(name, parameters))
     name = name:lower()
-    if not name:find "^st%l+%-service$" then -- Their faults belong to the service.
+    if not name:find "^st%l+%-service$" then -- services.lua applies the faults of these cmdlets.
         calls.apply_fault(host, name)
     end
     return calls.cmdlets[name](host, args)

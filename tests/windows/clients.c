@@ -1,5 +1,5 @@
-/* The ports at which clients reach the hosts' services. clients.lua says which are open, and what
- * they answer. */
+/* The TCP ports at which clients reach the hosts' services. clients.lua decides which are open, and
+ * computes their responses. */
 #include "lab.h"
 
 #include <event2/buffer.h>

@@ -1,5 +1,5 @@
--- What clients get from the hosts: SMTP, IMAP and POP3 from a service's ports, and HTTP from IIS. The ports are real
--- once a test has called lab.open_ports. host.faults.hung_service: the service accepts connections and never answers.
+-- Models the hosts' responses to clients: SMTP, IMAP and POP3 from a service's ports, and HTTP from IIS. The ports are
+-- real once a test has called lab.open_ports. With host.faults.hung_service the service never responds.
 
 local addresses = require "addresses"
 local iis = require "iis"
@@ -11,8 +11,8 @@ local PROTOCOLS = { [110] = "pop3", [143] = "imap" }
 
 local open = {} -- by "ADDRESS:PORT": { host, protocol }
 
--- The addresses at which clients reach something that is bound to `bound`.
-local function reachable(host, bound)
+-- Returns the addresses at which clients reach a listener that is bound to `bound`.
+local function list_addresses(host, bound)
     local list, is_any = {}, bound == "0.0.0.0" or bound == "*"
     local function add(ip)
         list[#list + 1] = (is_any or bound == ip) and ip or nil
@@ -32,7 +32,7 @@ end
 function clients.update(lab)
     local wanted = {}
     local function add(host, bound, port, protocol)
-        for _, ip in ipairs(host.faults.down and {} or reachable(host, bound)) do
+        for _, ip in ipairs(host.faults.down and {} or list_addresses(host, bound)) do
             wanted[ip .. ":" .. port] = { host = host, protocol = protocol }
         end
     end
@@ -72,7 +72,7 @@ local ANSWERS = {
     imap = { greeting = "* OK %s", last = "TAG OK bye", other = "TAG OK" },
 }
 
---- The answer to what a client has sent, or the greeting if that is ""; and whether the connection ends.
+--- Returns the response to a client's request, or the greeting if the request is "", and whether to disconnect.
 function clients.answer(place, request)
     local host, answers = open[place].host, ANSWERS[open[place].protocol]
     if not answers then

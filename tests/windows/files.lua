@@ -1,6 +1,6 @@
--- Files of the model as .NET shows them: what fails throws the exception that .NET does.
--- Tests may set host.faults.no_replace, half_replaced (of File.Replace), and stuck: files with that in their
--- names can't be moved.
+-- Models the .NET file API on top of volume.lua. A failure throws the same exception as in .NET.
+-- Tests may set host.faults.no_replace and half_replaced (for File.Replace), and stuck: files whose names contain that
+-- text can't be moved.
 
 local calls = require "calls"
 local processes = require "processes"
@@ -25,7 +25,7 @@ local ERRORS = {
 
 local READ_ONLY, DIRECTORY, ARCHIVE = 1, 16, 32
 local PATH_MAX = 260
-local NEVER = 504911232000000000 -- A file that is not there was last written in 1601.
+local NEVER = 504911232000000000 -- .NET's write time of a missing file: the year 1601.
 
 local function fail(code, path)
     calls.throw(ERRORS[code][2]:format(path), ERRORS[code][1], code)
@@ -71,7 +71,7 @@ functions["file.open"] = function(host, path, mode, access, share, is_temporary)
     return #calls.session().files
 end
 
---- Close a stream of a session, unless it is closed.
+--- Closes a session's stream, unless it is already closed.
 function files.close(host, stream)
     if host.open[stream] and stream.is_temporary then
         volume.delete(host, stream.path)
@@ -79,26 +79,26 @@ function files.close(host, stream)
     host.open[stream] = nil
 end
 
-local function text_of(host, handle)
+local function read_stream(host, handle)
     local path = calls.session().files[handle].path
     return must("read", host, path).text, path
 end
 
 functions["file.close"] = function(host, handle) files.close(host, calls.session().files[handle]) end
-functions["file.length"] = function(host, handle) return #text_of(host, handle) end
+functions["file.length"] = function(host, handle) return #read_stream(host, handle) end
 functions["file.flush"] = function() calls.sleep(0.005) end
 
 functions["file.read"] = function(host, handle, at, count)
-    return calls.bytes(text_of(host, handle):sub(at + 1, at + count))
+    return calls.bytes(read_stream(host, handle):sub(at + 1, at + count))
 end
 
 functions["file.write"] = function(host, handle, at, bytes)
-    local text, path = text_of(host, handle)
+    local text, path = read_stream(host, handle)
     must("write", host, path, text:sub(1, at) .. ("\0"):rep(at - #text) .. bytes .. text:sub(at + #bytes + 1))
 end
 
 functions["file.truncate"] = function(host, handle, length)
-    local text, path = text_of(host, handle)
+    local text, path = read_stream(host, handle)
     must("write", host, path, text:sub(1, length))
 end
 
@@ -192,7 +192,7 @@ functions["directory.move"] = function(host, from, to)
     must("move_folder", host, from, to)
 end
 
--- A folder is its path; a file is the list of its path, size and times.
+-- Lists a folder. A subfolder is returned as its path, and a file as a list of its path, size and times.
 functions["directory.list"] = function(host, path)
     local list = {}
     for i, one in ipairs(must("list", host, path)) do
@@ -219,8 +219,8 @@ cmdlets["get-item"] = function(host, args)
     calls.write(calls.object("a file", { Length = #must("read", host, args.literalpath).text }))
 end
 
--- The words that a program gets. Windows PowerShell quotes one that has a space, and escapes nothing.
-local function words_of(host, name, args)
+-- Returns a program's arguments. Windows PowerShell quotes an argument that has a space, and escapes nothing.
+local function build_argv(host, name, args)
     local line = { name }
     local function add(word)
         for _, one in ipairs(type(word) == "table" and word or {}) do
@@ -240,11 +240,11 @@ local function write_lines(text)
 end
 
 cmdlets["robocopy.exe"] = function(host, args)
-    return require("robocopy").run(host, words_of(host, "robocopy.exe", args), write_lines)
+    return require("robocopy").run(host, build_argv(host, "robocopy.exe", args), write_lines)
 end
 
 cmdlets["icacls.exe"] = function(host, args)
-    local words = words_of(host, "icacls.exe", args)
+    local words = build_argv(host, "icacls.exe", args)
     local account = words[3] == "/grant" and words[4]:match "^(.*):%(OI%)%(CI%)M$"
     local tree, key = volume.place(host, words[2])
     assert(account, "the model's icacls.exe has only /grant NAME:(OI)(CI)M")

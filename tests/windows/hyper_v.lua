@@ -10,7 +10,7 @@ local cmdlets = calls.cmdlets
 local STATES = { Running = 2, Off = 3, Stopping = 4, Saved = 6, Paused = 9, OffCritical = 32786, FastSaved = 32779 }
 local MODES = { None = 0, Primary = 1, Replica = 2 }
 
-local function change(host, args, from, state)
+local function change_state(host, args, from, state)
     local vm = host.vms[args.vm]
     local guest = host.lab.hosts[vm.guest]
     if not from[vm.state] then
@@ -40,8 +40,8 @@ end
 
 cmdlets["stop-vm"] = function(host, args)
     assert(args.turnoff, "Stop-VM asks the guest to shut down without -TurnOff")
-    change(host, args, { Running = true, Paused = true }, host.vms[args.vm].stops_to or "Off")
+    change_state(host, args, { Running = true, Paused = true }, host.vms[args.vm].stops_to or "Off")
 end
 
-cmdlets["remove-vmsavedstate"] = function(host, args) change(host, args, { Saved = true }, "Off") end
-cmdlets["start-vm"] = function(host, args) change(host, args, { Off = true, Saved = true }, "Running") end
+cmdlets["remove-vmsavedstate"] = function(host, args) change_state(host, args, { Saved = true }, "Off") end
+cmdlets["start-vm"] = function(host, args) change_state(host, args, { Off = true, Saved = true }, "Running") end

@@ -25,7 +25,7 @@ function iis.bindings(host)
     return host.bindings or { (host.nlb.address or "*") .. ":80:" }
 end
 
-local function sites(host)
+local function list_sites(host)
     local pool = next(host.pools)
     return {
         { name = "Default Web Site", pool = "DefaultAppPool", path = "%SystemDrive%\\inetpub\\wwwroot", "*:80:" },
@@ -34,18 +34,18 @@ local function sites(host)
     }
 end
 
-local function state_of(host, args)
+local function pool_state(host, args)
     return host.pools[args.name]
         or calls.fail("Cannot find path 'IIS:\\AppPools\\%s' because it does not exist.", args.name)
 end
 
 local function change(host, args, wanted, state)
-    if state_of(host, args) == wanted then
+    if pool_state(host, args) == wanted then
         calls.fail("The application pool is already in the %s state.", wanted:lower())
-    elseif state_of(host, args) == "Stopping" then
+    elseif pool_state(host, args) == "Stopping" then
         calls.fail("The service cannot accept control messages at this time. (Exception from HRESULT: 0x80070425)")
     end
-    host.pools[args.name], host.stops_at = state, host.lab.now() + host.delays.pool_stop
+    host.pools[args.name], host.stops_at = state, host.lab.now() + host.delays.pool_cancel_request
     host.lab.note(host, "pool %s %s", args.name, wanted)
 end
 
@@ -53,18 +53,18 @@ cmdlets["start-webapppool"] = function(host, args) change(host, args, "Started",
 cmdlets["stop-webapppool"] = function(host, args) change(host, args, "Stopped", "Stopping") end
 
 cmdlets["get-webapppoolstate"] = function(host, args)
-    calls.write(calls.object("a pool's state", { Value = state_of(host, args) }))
+    calls.write(calls.object("a pool's state", { Value = pool_state(host, args) }))
 end
 
 cmdlets["get-website"] = function(host)
-    for _, site in ipairs(sites(host)) do
+    for _, site in ipairs(list_sites(host)) do
         calls.write(calls.object("a web site",
             { name = site.name, applicationPool = site.pool, physicalPath = site.path }))
     end
 end
 
 cmdlets["get-webbinding"] = function(host, args)
-    for _, site in ipairs(sites(host)) do
+    for _, site in ipairs(list_sites(host)) do
         for _, binding in ipairs(site.name == args.name and site or {}) do
             calls.write(calls.object("a binding",
                 { protocol = binding:find ":443:" and "https" or "http", bindingInformation = binding }))

@@ -1,13 +1,13 @@
--- The kinds of resource for Windows against the modelled server01.
+-- Tests the Windows resource kinds against the modelled server01.
 -- Usage: kinds.lua CONTROL_PORT WORK_DIRECTORY; see tests/live/windows/resource-kinds.sh.
 
 package.path = arg[0]:match "^(.*)/[^/]*/[^/]*$" .. "/policy/?.lua;" .. package.path
 arg[0] = arg[0]:gsub("/windows/[^/]*$", "/policy/x.lua") -- where minihost looks for the tree
 local minihost = require "minihost"
-local equal, says = minihost.equal, minihost.says
+local equal, contains = minihost.equal, minihost.contains
 local control_port, work = table.unpack(arg)
 
--- The streams of a node.ps1 on that host.
+-- The stdin, stdout and stderr of a node.ps1 on server01.
 local requests, out, err = io.open(work .. "/requests", "w"), io.open(work .. "/out"), io.open(work .. "/err")
 
 local function read_answer(stream)
@@ -55,13 +55,13 @@ local function test(name, f)
     minihost.test(name, f)
 end
 
-local function is(r, state, detail)
+local function has_state(r, state, detail)
     local seen, why = resource.status(r, node)
     equal(seen, state, why)
-    says(why, detail or "")
+    contains(why, detail or "")
 end
 
-local function does(verb, r)
+local function succeeds(verb, r)
     local done, why = resource[verb](r, node, 10)
     equal(done, true, why)
 end
@@ -69,17 +69,17 @@ end
 local function fails(verb, r, words)
     local done, why = resource[verb](r, node, 10)
     equal(done, false, why)
-    says(why, words)
+    contains(why, words)
 end
 
--- The operation is still waiting after its first poll.
+-- Asserts that the operation is still waiting after its first poll.
 local function waits(verb, r)
     minihost.refuses(function() resource[verb](r, node, 10) end, "a wait")
 end
 
 test("service: it is disabled by a stop, and Manual after a start; both can be repeated", function()
     for _, verb in ipairs { "stop", "stop", "start", "start" } do
-        does(verb, service)
+        succeeds(verb, service)
         equal(model "return mail.status .. mail.start", verb == "stop" and "StoppedDisabled" or "RunningManual")
     end
 end)
@@ -87,23 +87,23 @@ end)
 test("service: a stop that stays pending is ended by a kill, which no recovery action undoes", function()
     model "host.faults['stop-service'], mail.recovery_s = 'hung', 0"
     waits("stop", service)
-    is(service, "stopping")
+    has_state(service, "stopping")
     model "mail.start = 'Manual'"
-    does("kill", service)
-    is(service, "stopped")
+    succeeds("kill", service)
+    has_state(service, "stopped")
 end)
 
 test("service: a process that outlives its service is not stopped until it is killed", function()
     model "mail.lingers = true"
     waits("stop", service)
-    is(service, "failed", "Stopped, but its process")
-    does("kill", service)
+    has_state(service, "failed", "Stopped, but its process")
+    succeeds("kill", service)
 end)
 
 test("service: the process of another service with the same command line is neither counted nor killed", function()
     model [[mail.path = "C:\\nssm.exe" host.services.Other = { status = "Running", path = mail.path, display = "x" }]]
-    does("stop", service)
-    does("kill", service)
+    succeeds("stop", service)
+    succeeds("kill", service)
     equal(model "return host.services.Other.status", "Running")
 end)
 
@@ -115,14 +115,14 @@ end)
 test("service: a stop that meets a pending start is sent again when the service runs", function()
     model "mail.status, host.faults['start-service'] = 'Stopped', 'hung'"
     waits("start", service)
-    is(service, "starting")
+    has_state(service, "starting")
     local polls = 0
     function host.on_sleep()
         polls = polls + 1
         assert(polls < 5, "the stop was lost")
         model "mail.pending_until = 0"
     end
-    does("stop", service)
+    succeeds("stop", service)
 end)
 
 test("service: a failed start has the error of Windows", function()
@@ -134,65 +134,66 @@ end)
 
 test("service: with a recovery action pending it is not stopped, until it is disabled", function()
     model "mail.recovery_s = 60 lab.crash(host, 'MailService')"
-    is(service, "failed", "its recovery action restarts it in")
+    has_state(service, "failed", "its recovery action restarts it in")
     model "host.events = {} mail.recovery_s = 9 lab.crash(host, 'MailService')"
-    is(service, "starting")
-    does("stop", service)
+    has_state(service, "starting")
+    succeeds("stop", service)
     model "mail.restart_at = 0"
-    is(service, "stopped")
+    has_state(service, "stopped")
 end)
 
 test("service: restarts by Windows are counted, and only its own", function()
     model [[mail.recovery_s = 0 host.services.Other = { status = "Running", display = "x", recovery_s = 0 }
         for _, name in ipairs { "MailService", "Other", "MailService", "MailService" } do lab.crash(host, name) end]]
-    local status = resource.status_checker { service }(node)[1]
+    local status = resource.make_status_checker { service }(node)[1]
     equal({ status.state, status.restarts }, { "running", 3 })
 end)
 
-test("service: one that is not installed is stopped, and its start says so", function()
+test("service: a missing service counts as stopped, and its start reports that it is missing", function()
     local missing = windows.service { "it's *" }
-    does("stop", missing)
-    does("kill", missing)
+    succeeds("stop", missing)
+    succeeds("kill", missing)
     fails("start", missing, "the host has no service it's *")
 end)
 
 test("pool: its stop is not awaited, and a start waits for that stop", function()
-    model "host.delays.pool_stop = 3600"
-    does("stop", pool)
-    does("stop", pool)
-    is(pool, "stopping")
+    model "host.delays.pool_cancel_request = 3600"
+    succeeds("stop", pool)
+    succeeds("stop", pool)
+    has_state(pool, "stopping")
     model "host.stops_at = lab_ticks() / 10000000 + 0.5"
-    does("start", pool)
-    does("start", pool)
+    succeeds("start", pool)
+    succeeds("start", pool)
 end)
 
 test("nlb: each state of the node is a state of the resource, and a suspended node is resumed", function()
     for name, state in pairs { Started = "running", Stopped = "stopped", Converging = "starting",
         Draining = "stopping", Misconfigured = "failed", Suspended = "stopped" } do
         model(("host.nlb.state = %q"):format(name))
-        is(cluster, state)
+        has_state(cluster, state)
     end
     model "host.nlb.state = 'Suspended'"
-    does("start", cluster)
-    does("stop", cluster)
+    succeeds("start", cluster)
+    succeeds("stop", cluster)
 end)
 
 test("nlb: the node is found under any of its names and interfaces, and not confused with another cluster's", function()
     for _, name in ipairs { "SERVER01", "server01.example.org", "server01.other.test" } do
         model(("host.nlb.name, host.nlb.interface = %q, 'Ethernet0'"):format(name))
-        is(cluster, "running")
+        has_state(cluster, "running")
     end
-    is(host.require "nlb".node { interface = "WAN" }, "unknown", "bound to the interface 'Ethernet0', not to 'WAN'")
+    has_state(host.require "nlb".node { interface = "WAN" }, "unknown",
+        "bound to the interface 'Ethernet0', not to 'WAN'")
     model "host.nlb.second_cluster = 'DMZ'"
     fails("stop", cluster, "several interfaces: 'Ethernet0', 'DMZ'")
-    does("stop", host.require "nlb".node { interface = "Ethernet0" })
+    succeeds("stop", host.require "nlb".node { interface = "Ethernet0" })
 end)
 
 test("nlb: another node can stop it", function()
     local nlb, other = host.require "nlb", { name = "server02" }
     model "lab.server02.nlb.state = 'Started'"
-    equal(nlb.look_from(node, other, nil, 5), true)
-    equal(nlb.stop_from(node, other, nil, 5), true)
+    equal(nlb.check_remotely(node, other, nil, 5), true)
+    equal(nlb.stop_remotely(node, other, nil, 5), true)
     equal(model "return host.nlb.state .. lab.server02.nlb.state", "StartedStopped")
 end)
 
@@ -202,36 +203,36 @@ test("address: it runs once duplicate address detection has passed", function()
     model "host.address_state = 'Duplicate'"
     fails("start", address, "another machine has 10.9.0.100")
     model "host.address_state = nil"
-    does("start", address)
-    does("stop", address)
-    does("stop", address)
-    says(model "return table.concat(lab.log, '; ')", "address 10.9.0.100/24 added")
+    succeeds("start", address)
+    succeeds("stop", address)
+    succeeds("stop", address)
+    contains(model "return table.concat(lab.log, '; ')", "address 10.9.0.100/24 added")
 end)
 
 test("address: DHCP is not turned off, and the address is found on any interface", function()
     model "host.dhcp = true"
     fails("start", address, "WAN uses DHCP")
     model "host.addresses['10.9.0.100'] = 'LAN'"
-    is(address, "failed", "is on LAN, not on WAN")
-    does("stop", address)
+    has_state(address, "failed", "is on LAN, not on WAN")
+    succeeds("stop", address)
 end)
 
 test("status: one request has all items, and an item that throws leaves the others alone", function()
     model [[host.faults["get-nlbclusternode"] = "denied"
         host.ports = { { port = 25, service = "MailService" }, { port = 80, pid = 4 } }]]
     local before = #host.requests
-    local found = resource.status_checker({ cluster, service, pool }, { 25, 80, 110 })(node)
+    local found = resource.make_status_checker({ cluster, service, pool }, { 25, 80, 110 })(node)
     equal(#host.requests, before + 1)
     equal({ found[1].state, found[1].detail, found[2].state, found[3].state },
         { "unknown", "Access is denied.", "running", "running" })
     equal({ found.ports[25].detail, found.ports[110].state }, { "service:MailService", "stopped" })
-    says(found.ports[80].detail, "HTTP.sys")
+    contains(found.ports[80].detail, "HTTP.sys")
 end)
 
 test("status: a reboot changes the node's line, and a step of the clock does not", function()
     local function boot() return node:exec(windows.status_request { { node = true } }).out end
     local before = boot()
-    says(before, "1 running: ")
+    contains(before, "1 running: ")
     model "host.clock = 3600"
     equal(boot(), before)
     model "host.booted = host.booted + 1"

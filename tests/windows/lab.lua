@@ -12,24 +12,24 @@ local services = require "services"
 local volume = require "volume"
 require "hyper_v"
 
---- Seconds that things take on an ordinary day. host.delays replaces them for one host.
+--- Typical durations in seconds. host.delays overrides them for one host.
 lab.delays = {
     start = 2, ports_open = 5, stop = 4, -- of a service: StartPending; from Running until it listens; StopPending
-    pool_stop = 90,    -- IIS waits that long for an open WebSocket (shutdownTimeLimit)
+    pool_cancel_request = 90,    -- IIS waits that long for an open WebSocket (shutdownTimeLimit)
     convergence = 3,   -- of a starting NLB node
     address_check = 3, -- duplicate address detection
     rpc_timeout = 21,  -- an NLB cmdlet waits for a server that is off
     boot = 180,
 }
 
---- For tests of something else: nothing takes time.
+--- Sets all delays to zero, for tests that are not about timing.
 function lab.hurry()
     for name in pairs(lab.delays) do
         lab.delays[name] = 0
     end
 end
 
--- The share of the source document, seen by all hosts.
+-- The share that SmarterTools' failover document uses. All hosts reach it.
 lab.shares["\\\\NAS01\\SmarterMail"] = { files = {}, reachable = true, writable = true, user = "NAS01\\mail",
     password = "sh'are $ü" }
 
@@ -42,7 +42,7 @@ function lab.now()
     return lab_ticks() / 10000000
 end
 
--- The first host serves. The cluster has it by its short name, and the others by their full names.
+-- Adds a host. The first one serves; the cluster knows it by its short name, and the others by their full names.
 function lab.add_host(name)
     local is_first = #lab.list == 0
     local host = {
@@ -56,7 +56,7 @@ function lab.add_host(name)
         pools = { SmarterMail = is_first and "Started" or "Stopped" },
         services = { MailService = { status = is_first and "Running" or "Stopped", start = "Manual",
             display = "SmarterMail", version = "16.3.6989.16341" } },
-        ports = {}, addresses = {}, started = 0, scripts = 0, -- PowerShells, and scripts in those
+        ports = {}, addresses = {}, started = 0, scripts = 0, -- counts of PowerShells and scripts
     }
     lab.hosts[name], lab[name], lab.list[#lab.list + 1] = host, host, host
 end
@@ -69,7 +69,7 @@ calls.cmdlets["import-module"] = function(host, args)
     end
 end
 
--- ---- What happens ----------------------------------------------------------------------------
+-- ---- Events ----------------------------------------------------------------------------------
 
 --- With lab.trace_file, each cmdlet and each change is appended to that file.
 function lab.trace(host, text)
@@ -84,7 +84,7 @@ function lab.note(host, format, ...)
     lab.trace(host, "= " .. format:format(...))
 end
 
---- The host whose service clients reach; "" if there is none.
+--- Returns the name of the host whose service clients reach, or "" if there is none.
 function lab.running()
     for _, host in ipairs(lab.list) do
         local service = host.services.MailService
@@ -96,7 +96,7 @@ function lab.running()
     return ""
 end
 
---- From now on the hosts' ports are real. The usual ports need a network namespace of the test's own.
+--- Opens the hosts' ports as real listeners. The standard ports need a private network namespace.
 function lab.open_ports()
     lab.has_clients = true
 end
@@ -120,13 +120,13 @@ local function boot(host)
     lab.trace(host, "= has booted")
 end
 
---- A reboot as the transports see it: sessions and volatile keys are gone, and all else stays.
+--- Simulates a reboot for the transports: sessions and volatile registry keys are lost, and all other state stays.
 function lab.restart(host)
     lab_lose(host.name)
     host.registry, host.booted = {}, host.booted + 1
 end
 
--- Applies what has become due. lab.two is set as soon as a service has a process on two hosts.
+-- Applies the state changes that are due. Sets lab.two as soon as a service has a process on two hosts.
 function lab.tick()
     local runs_on = {}
     for _, host in ipairs(lab.list) do
@@ -178,7 +178,7 @@ function lab.call(number, name, arguments)
     return calls.start(assert(processes.sessions[number], "the session has ended"), name, arguments)
 end
 
--- Does the host do wrong in this way? A fault is a value, or { value, times = n, after = so many times }.
+-- Returns the value of the host's fault, or nil. A fault is a value, or { value, times = n, after = calls to skip }.
 function lab.misbehaves(name, fault)
     local faults = lab.hosts[name].faults
     local value = faults[fault]
@@ -200,19 +200,19 @@ function lab.logged_in(name, how)
     lab.logins[#lab.logins + 1] = name .. " " .. how
 end
 
--- A password was wrong, or a message came in clear.
+-- Records a refused login: a wrong password, or an unencrypted message.
 function lab.refused(name, how)
     lab.refusals[#lab.refusals + 1] = name .. " " .. how
 end
 
 -- ---- Files -----------------------------------------------------------------------------------
 
--- The share that a path is on; nil: it is on the host's own disk.
+-- Returns the root and the share that a path is on, or nil for the host's own disk.
 function lab.share_of(path)
     return volume.share_of(lab, path)
 end
 
--- A file of the host, for tests: also what no script may read.
+-- Returns a file's content for a test, ignoring access rights.
 function lab.file(host, path)
     local tree, key = volume.place(host, path)
     return tree and tree.files[key]
@@ -226,14 +226,14 @@ function lab.fill(host, texts)
     end
 end
 
--- Write a file again in the moment in which it was written last: same size, same time, another text.
+-- Changes a file's content without changing its size or modification time.
 function lab.alter(host, path, text)
     local tree, key = volume.place(host, path)
     assert(#tree.files[key] == #text, "the same size")
     tree.files[key], tree.times[key].text = text, text
 end
 
--- A disk is gone from a folder, which is there or not; lab.plug(host) brings it back.
+-- Simulates an unmounted disk at `folder`. The empty folder remains if `folder_stays`. lab.plug(host) undoes this.
 function lab.unplug(host, folder, folder_stays)
     local key = volume.normal(folder):lower()
     host.unplugged = { files = {}, directories = {} }
@@ -257,7 +257,7 @@ function lab.plug(host)
     end
 end
 
--- Keep a file open, so that no other can open it; lab.let_go(host) ends that.
+-- Keeps a file open exclusively, until lab.let_go(host).
 function lab.hold(host, path)
     local held = { key = volume.normal(path):lower(), access = "write", share = "none" }
     host.held = host.held or {}
@@ -272,7 +272,7 @@ function lab.let_go(host)
     host.held = nil
 end
 
--- May nobody else write it now?
+-- Returns true if the file is open in a mode that denies writes to others.
 function lab.is_held(host, path)
     return not volume.is_free(host, path, "write")
 end

@@ -47,14 +47,14 @@ void lab_must_call(lua_State *L, const char *name, int nargs, int nresults)
     }
 }
 
-void lab_tell(const struct host *host, const char *name, const char *text)
+void lab_notify(const struct host *host, const char *name, const char *text)
 {
     lua_pushstring(lab.L, host->name);
     lua_pushstring(lab.L, text);
     lab_must_call(lab.L, name, 2, 0);
 }
 
-static struct host *host_named(const char *name)
+static struct host *find_or_add_host(const char *name)
 {
     for (int i = 0; i < n_hosts; i++) {
         if (strcmp(hosts[i].name, name) == 0) {
@@ -66,11 +66,11 @@ static struct host *host_named(const char *name)
     }
     snprintf(hosts[n_hosts].name, sizeof hosts[n_hosts].name, "%s", name);
     hosts[n_hosts].lab = &lab;
-    lab_tell(&hosts[n_hosts], "add_host", "");
+    lab_notify(&hosts[n_hosts], "add_host", "");
     return &hosts[n_hosts++];
 }
 
-/* lab_ticks(): 100 ns since 1970 */
+/* lab_ticks(): returns the time since 1970, in units of 100 ns */
 static int lab_ticks(lua_State *L)
 {
     struct timespec now;
@@ -80,24 +80,24 @@ static int lab_ticks(lua_State *L)
     return 1;
 }
 
-/* lab_counts(host): what is open there */
+/* lab_counts(host): returns the numbers of the host's open shells and commands */
 static int lab_counts(lua_State *L)
 {
-    wsman_push_counts(L, host_named(luaL_checkstring(L, 1)));
+    wsman_push_counts(L, find_or_add_host(luaL_checkstring(L, 1)));
     return 1;
 }
 
-/* lab_lose(host): its shells and sessions are gone, as after a restart */
+/* lab_lose(host): closes the host's shells and sessions, as a restart does */
 static int lab_lose(lua_State *L)
 {
-    struct host *host = host_named(luaL_checkstring(L, 1));
+    struct host *host = find_or_add_host(luaL_checkstring(L, 1));
 
-    wsman_lose_all(host);
-    ssh_lose_all(host);
+    wsman_close_all(host);
+    ssh_close_all(host);
     return 0;
 }
 
-/* lab_kill(pid): with its children */
+/* lab_kill(pid): kills a process and its children */
 static int lab_kill(lua_State *L)
 {
     kill(-(pid_t)luaL_checkinteger(L, 1), SIGKILL);
@@ -107,11 +107,11 @@ static int lab_kill(lua_State *L)
 /* lab_start_task(host, line) */
 static int lab_start_task(lua_State *L)
 {
-    process_start_task(host_named(luaL_checkstring(L, 1)), luaL_checkstring(L, 2));
+    process_start_task(find_or_add_host(luaL_checkstring(L, 1)), luaL_checkstring(L, 2));
     return 0;
 }
 
-/* lab_set_port("ADDRESS:PORT", is_open): whether that has worked */
+/* lab_set_port("ADDRESS:PORT", is_open): opens or closes a client port; returns true on success */
 static int lab_set_port(lua_State *L)
 {
     lua_pushboolean(L, clients_set_port(&lab, luaL_checkstring(L, 1), lua_toboolean(L, 2)));
@@ -150,14 +150,14 @@ static void load_lua(void)
 
 /* ---- Listeners ------------------------------------------------------------------------------- */
 
-static struct bufferevent *tls_bev(struct event_base *base, void *arg)
+static struct bufferevent *create_tls_bufferevent(struct event_base *base, void *arg)
 {
     return bufferevent_openssl_socket_new(
         base, -1, SSL_new(arg), BUFFEREVENT_SSL_ACCEPTING,
         BEV_OPT_CLOSE_ON_FREE | BEV_OPT_DEFER_CALLBACKS);
 }
 
-static SSL_CTX *tls_context(const char *cert, const char *key)
+static SSL_CTX *create_tls_context(const char *cert, const char *key)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
 
@@ -168,7 +168,7 @@ static SSL_CTX *tls_context(const char *cert, const char *key)
     return context;
 }
 
-/* "10.0.0.1:5986"; says what it got. */
+/* Listens at "ADDRESS:PORT", and prints "NAME ADDRESS PORT" with the port that was bound. */
 static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tls, int *port)
 {
     struct evhttp *http = evhttp_new(lab.base);
@@ -180,7 +180,7 @@ static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tl
     int yes = 1;
 
     if (colon == NULL) {
-        die("a place is ADDRESS:PORT");
+        die("an endpoint must be ADDRESS:PORT");
     }
     snprintf(ip, sizeof ip, "%.*s", (int)(colon - place), place);
     bound = evhttp_bind_socket_with_handle(http, ip, (ev_uint16_t)strtol(colon + 1, NULL, 10));
@@ -189,12 +189,12 @@ static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tl
         perror(place);
         exit(1);
     }
-    /* What it accepts inherits this: else each answer waits 40 ms for the acknowledgment of its
-     * head. */
+    /* Accepted sockets inherit TCP_NODELAY. Without it each response would wait 40 ms for the ACK
+     * of its header. */
     setsockopt(
         evhttp_bound_socket_get_fd(bound), IPPROTO_TCP, TCP_NODELAY, &yes, (socklen_t)sizeof yes);
     if (tls != NULL) {
-        evhttp_set_bevcb(http, tls_bev, tls);
+        evhttp_set_bevcb(http, create_tls_bufferevent, tls);
     }
     evhttp_set_allowed_methods(http, EVHTTP_REQ_POST);
     evhttp_set_max_body_size(http, 16 << 20);
@@ -204,7 +204,7 @@ static struct evhttp *listen_on(const char *name, const char *place, SSL_CTX *tl
     return http;
 }
 
-/* ---- The control: a Lua chunk, run with `lab` in scope --------------------------------------- */
+/* ---- The control port: runs a Lua chunk with `lab` in scope ---------------------------------- */
 
 static void on_control(struct evhttp_request *request, void *arg)
 {
@@ -227,7 +227,7 @@ static void on_control(struct evhttp_request *request, void *arg)
 
 /* ---- Main ------------------------------------------------------------------------------------ */
 
-static void on_end(evutil_socket_t fd, short what, void *arg)
+static void on_shutdown(evutil_socket_t fd, short what, void *arg)
 {
     char byte;
 
@@ -258,24 +258,24 @@ static char *read_password(const char *file)
     return password;
 }
 
-/* --host or --http NAME=ADDRESS:PORT: WinRM over https or http. --ssh NAME: ssh.c's way. Says
- * "NAME", "NAME/http" or "NAME/ssh", with address and port. */
-static void open_way(int option, char *text, SSL_CTX *tls)
+/* Opens a listener for --host or --http NAME=ADDRESS:PORT (WinRM over https or http), or for --ssh
+ * NAME. Prints "NAME", "NAME/http" or "NAME/ssh", with address and port. */
+static void open_endpoint(int option, char *text, SSL_CTX *tls)
 {
-    char *place = text, *name = strsep(&place, "="), said[80];
-    struct host *host = host_named(name);
+    char *place = text, *name = strsep(&place, "="), label[80];
+    struct host *host = find_or_add_host(name);
     struct sockaddr_in address = {.sin_family = AF_INET};
     socklen_t len = sizeof address;
     struct evconnlistener *listener;
     int port;
 
     if ((place == NULL && option != 's') || (option == 'h' && tls == NULL)) {
-        die("a way is NAME=ADDRESS:PORT, and --host needs --cert and --key");
+        die("an endpoint must be NAME=ADDRESS:PORT, and --host needs --cert and --key");
     }
     if (option != 's') {
-        snprintf(said, sizeof said, "%s%s", name, option == 'h' ? "" : "/http");
+        snprintf(label, sizeof label, "%s%s", name, option == 'h' ? "" : "/http");
         evhttp_set_gencb(
-            listen_on(said, place, option == 'h' ? tls : NULL, &port), wsman_request, host);
+            listen_on(label, place, option == 'h' ? tls : NULL, &port), wsman_request, host);
         return;
     }
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -286,7 +286,7 @@ static void open_way(int option, char *text, SSL_CTX *tls)
     printf("%s/ssh 127.0.0.1 %d\n", name, ntohs(address.sin_port));
 }
 
-/* The stand-ins call the model at this port too. */
+/* Opens the control port, at which tests and the stand-ins call the model. */
 static void open_control(const char *place)
 {
     int port;
@@ -308,8 +308,8 @@ int main(int argc, char **argv)
         {"shell", required_argument, NULL, 'S'}, {NULL, 0, NULL, 0},
     };
     const char *cert = NULL, *key = NULL, *control = "127.0.0.1:0";
-    char *way[3 * HOSTS_MAX];
-    int kind[3 * HOSTS_MAX], n_ways = 0;
+    char *endpoint[3 * HOSTS_MAX];
+    int kind[3 * HOSTS_MAX], n_endpoints = 0;
     SSL_CTX *tls;
     int option;
 
@@ -330,11 +330,11 @@ int main(int argc, char **argv)
         case 'h':
         case 'P':
         case 's':
-            if (n_ways == 3 * HOSTS_MAX) {
-                die("too many ways");
+            if (n_endpoints == 3 * HOSTS_MAX) {
+                die("too many endpoints");
             }
-            kind[n_ways] = option;
-            way[n_ways++] = optarg;
+            kind[n_endpoints] = option;
+            endpoint[n_endpoints++] = optarg;
             break;
         case 'S':
             return ssh_shell(optarg);
@@ -352,14 +352,14 @@ int main(int argc, char **argv)
     }
     negotiate_init(&lab);
     lab.base = event_base_new();
-    tls = cert != NULL && key != NULL ? tls_context(cert, key) : NULL;
-    for (int i = 0; i < n_ways; i++) {
-        open_way(kind[i], way[i], tls);
+    tls = cert != NULL && key != NULL ? create_tls_context(cert, key) : NULL;
+    for (int i = 0; i < n_endpoints; i++) {
+        open_endpoint(kind[i], endpoint[i], tls);
     }
     open_control(control);
     event_add(event_new(lab.base, -1, EV_PERSIST, on_tick, NULL), &(struct timeval){0, TICK_US});
-    event_add(event_new(lab.base, STDIN_FILENO, EV_READ | EV_PERSIST, on_end, NULL), NULL);
-    event_add(event_new(lab.base, SIGTERM, EV_SIGNAL, on_end, NULL), NULL);
+    event_add(event_new(lab.base, STDIN_FILENO, EV_READ | EV_PERSIST, on_shutdown, NULL), NULL);
+    event_add(event_new(lab.base, SIGTERM, EV_SIGNAL, on_shutdown, NULL), NULL);
     printf("ready\n");
     fflush(stdout);
     event_base_dispatch(lab.base);

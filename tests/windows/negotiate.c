@@ -1,6 +1,6 @@
-/* Negotiate and Kerberos (RFC 4559): a connection that has logged in stays so, and encrypts by that
- * login (MS-WSMV 2.2.9.1). The hosts' keys are in KRB5_KTNAME. In TLS a login must be bound to the
- * certificate, as with CbtHardeningLevel Strict. */
+/* Negotiate and Kerberos authentication (RFC 4559). A connection stays authenticated, and encrypts
+ * with its security context (MS-WSMV 2.2.9.1). The hosts' keys are in KRB5_KTNAME. Over TLS a login
+ * must be bound to the certificate, as with CbtHardeningLevel Strict. */
 #include "lab.h"
 
 #include <event2/buffer.h>
@@ -44,7 +44,7 @@ void negotiate_init(const struct lab *lab)
     setenv("NTLM_USER_FILE", path, 1);
 }
 
-static struct login *find(const struct evhttp_connection *connection)
+static struct login *find_login(const struct evhttp_connection *connection)
 {
     struct login *login;
 
@@ -52,9 +52,9 @@ static struct login *find(const struct evhttp_connection *connection)
     return login;
 }
 
-void negotiate_gone(const struct evhttp_connection *connection)
+void negotiate_forget_login(const struct evhttp_connection *connection)
 {
-    struct login *login = find(connection);
+    struct login *login = find_login(connection);
     OM_uint32 minor;
 
     if (login != NULL) {
@@ -66,7 +66,8 @@ void negotiate_gone(const struct evhttp_connection *connection)
 
 /* ---- The login ------------------------------------------------------------------------------- */
 
-static void answer(struct evhttp_request *request, const char *scheme, const gss_buffer_desc *token)
+static void add_token_header(
+    struct evhttp_request *request, const char *scheme, const gss_buffer_desc *token)
 {
     char *text = malloc(token->length * 2 + 32);
     int at = sprintf(text, "%s ", scheme);
@@ -77,7 +78,7 @@ static void answer(struct evhttp_request *request, const char *scheme, const gss
 }
 
 /* The certificates of the tests are signed with SHA-256. */
-static size_t binding_of(struct evhttp_request *request, char *out)
+static size_t get_channel_binding(struct evhttp_request *request, char *out)
 {
     SSL *ssl = bufferevent_openssl_get_ssl(
         evhttp_connection_get_bufferevent(evhttp_request_get_connection(request)));
@@ -91,15 +92,15 @@ static size_t binding_of(struct evhttp_request *request, char *out)
     return (size_t)at + len;
 }
 
-static bool is_wrong_here(struct host *host, bool ntlm)
+static bool has_login_fault(struct host *host, bool ntlm)
 {
     char text[32];
 
-    return ntlm ? wsman_misbehaves(host, "no_ntlm", text, sizeof text)
-                : wsman_misbehaves(host, "skewed", text, sizeof text);
+    return ntlm ? wsman_has_fault(host, "no_ntlm", text, sizeof text)
+                : wsman_has_fault(host, "skewed", text, sizeof text);
 }
 
-static void take(
+static void accept_token(
     struct host *host, struct login *login, struct evhttp_request *request, const char *scheme,
     const char *coded)
 {
@@ -108,12 +109,12 @@ static void take(
     int got = EVP_DecodeBlock(bytes, (const unsigned char *)coded, (int)len);
     char binding[96];
     struct gss_channel_bindings_struct bound = {
-        .application_data = {binding_of(request, binding), binding}};
+        .application_data = {get_channel_binding(request, binding), binding}};
     gss_buffer_desc in = {.value = bytes}, out = GSS_C_EMPTY_BUFFER;
     bool ntlm = memcmp(bytes, "NTLMSSP", 8) == 0;
     OM_uint32 status = GSS_S_FAILURE, minor;
 
-    if (got > 2 && !is_wrong_here(host, ntlm)) {
+    if (got > 2 && !has_login_fault(host, ntlm)) {
         in.length = (size_t)got - (coded[len - 1] == '=') - (coded[len - 2] == '=');
         status = gss_accept_sec_context(
             &minor, &login->context, GSS_C_NO_CREDENTIAL, &in,
@@ -121,13 +122,13 @@ static void take(
             &out, NULL, NULL, NULL);
     }
     if (out.length > 0 && !GSS_ERROR(status)) {
-        answer(request, scheme, &out);
+        add_token_header(request, scheme, &out);
     }
     login->done = status == GSS_S_COMPLETE;
     login->kerberos = !ntlm;
     login->protocol = strcmp(scheme, "Kerberos") == 0 ? "Kerberos" : "SPNEGO";
     if (login->done || (ntlm && bytes[8] == 3)) {
-        lab_tell(host, login->done ? "logged_in" : "refused", ntlm ? "NTLM" : "Kerberos");
+        lab_notify(host, login->done ? "logged_in" : "refused", ntlm ? "NTLM" : "Kerberos");
     }
     if (GSS_ERROR(status)) {
         gss_delete_sec_context(&minor, &login->context, GSS_C_NO_BUFFER);
@@ -145,16 +146,16 @@ const char *negotiate_login(struct host *host, struct evhttp_request *request)
                          : strncmp(header, "Negotiate ", 10) == 0 ? "Negotiate"
                          : strncmp(header, "Kerberos ", 9) == 0   ? "Kerberos"
                                                                   : NULL;
-    struct login *login = find(connection);
+    struct login *login = find_login(connection);
 
     if (scheme != NULL && (login == NULL || login->done)) {
-        negotiate_gone(connection);
+        negotiate_forget_login(connection);
         login = calloc(1, sizeof *login);
         login->connection = connection;
         DL_APPEND(logins, login);
     }
     if (scheme != NULL) {
-        take(host, login, request, scheme, header + strlen(scheme) + 1);
+        accept_token(host, login, request, scheme, header + strlen(scheme) + 1);
     }
     if (login == NULL || !login->done) {
         return NULL;
@@ -195,7 +196,7 @@ static bool decrypt(struct login *login, char *at, size_t len, size_t plain, str
 
 bool negotiate_unseal(struct evhttp_request *request)
 {
-    struct login *login = find(evhttp_request_get_connection(request));
+    struct login *login = find_login(evhttp_request_get_connection(request));
     struct evbuffer *body = evhttp_request_get_input_buffer(request);
     const char *type =
         evhttp_find_header(evhttp_request_get_input_headers(request), "Content-Type");
@@ -228,7 +229,7 @@ bool negotiate_unseal(struct evhttp_request *request)
 const char *negotiate_seal(struct evhttp_request *request, struct evbuffer *body)
 {
     static char type[160];
-    struct login *login = find(evhttp_request_get_connection(request));
+    struct login *login = find_login(evhttp_request_get_connection(request));
     size_t len = evbuffer_get_length(body);
     gss_iov_buffer_desc part[] = {
         {GSS_IOV_BUFFER_TYPE_HEADER | GSS_IOV_BUFFER_FLAG_ALLOCATE, GSS_C_EMPTY_BUFFER},

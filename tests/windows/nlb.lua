@@ -49,20 +49,20 @@ local function write_node(host, asker, interface)
 end
 
 -- The cmdlets reach other servers by RPC, and wait for one that is off.
-local function reach(host, other)
+local function check_reachable(host, other)
     if other ~= host and other.faults.down then
         calls.sleep(host.delays.rpc_timeout)
         calls.fail("The RPC server is unavailable.")
     end
 end
 
--- The server of -HostName, and the interfaces of the clusters that the cmdlet is about.
+-- Returns the server that -HostName names, and the interfaces of the clusters to which the cmdlet applies.
 local function find_target(host, args)
     local name = (args.hostname or host.name):lower()
     for _, other in pairs(host.lab.hosts) do
         if other.name == name:match "^[^.]*" or other.address == name then
             local interfaces = {}
-            reach(host, other)
+            check_reachable(host, other)
             for _, one in ipairs { other.nlb.interface, other.nlb.second_cluster } do
                 interfaces[#interfaces + 1] = (args.interfacename or one):lower() == one:lower() and one or nil
             end
@@ -81,7 +81,7 @@ cmdlets["get-nlbclusternode"] = function(host, args)
     local is_found = false
     for _, other in ipairs(host.lab.list) do
         if other.nlb.address and (args.nodename or other.nlb.name):lower() == other.nlb.name:lower() then
-            reach(host, other)
+            check_reachable(host, other)
             for _, interface in ipairs(interfaces) do
                 write_node(other, host, interface)
             end
@@ -148,11 +148,11 @@ cmdlets["get-nlbclustervip"] = function(host, args)
     end
 end
 
--- Without -NodeName it asks every node for its rules.
+-- Without -NodeName this cmdlet queries every node.
 cmdlets["get-nlbclusterportrule"] = function(host, args)
     local node = find_target(host, args)
     for _, other in ipairs(args.nodename and {} or host.lab.list) do
-        reach(host, other)
+        check_reachable(host, other)
     end
     for _, range in ipairs(node.nlb.ranges or { { 0, 65535 } }) do
         calls.write(calls.object("an NLB port rule", { VirtualIPAddress = "255.255.255.255", StartPort = range[1],

@@ -1,4 +1,5 @@
-/* A command on a host is a real process. lab.command says which one stands for a command line. */
+/* Runs a host's commands as real processes. lab.command maps a command line to the program to
+ * run. */
 #include "lab.h"
 
 #include <event2/buffer.h>
@@ -24,7 +25,7 @@ struct process {
     struct event *child_ended;
     bool input_ends;
     long long code;
-    process_news_fn *news;
+    process_event_fn *callback;
     void *arg;
 };
 
@@ -36,7 +37,8 @@ static void close_input(struct process *process)
     }
 }
 
-/* Its children end with it, as in a job object of Windows. Then its streams end too. */
+/* Kills the children of an ended process, as a Windows job object does. This also closes its
+ * streams. */
 static void on_child_ended(evutil_socket_t signal, short what, void *arg)
 {
     struct process *process = arg;
@@ -70,7 +72,7 @@ static void on_output(struct bufferevent *bev, void *arg)
     struct process *process = arg;
 
     (void)bev;
-    process->news(process->arg);
+    process->callback(process->arg);
 }
 
 static void on_output_end(struct bufferevent *bev, short what, void *arg)
@@ -83,7 +85,7 @@ static void on_output_end(struct bufferevent *bev, short what, void *arg)
     if (--process->n_open == 0) {
         waitid(P_PID, (id_t)process->pid, &info, WEXITED | WNOWAIT);
         reap(process);
-        process->news(process->arg);
+        process->callback(process->arg);
     }
 }
 
@@ -96,8 +98,8 @@ static void on_input_written(struct bufferevent *bev, void *arg)
     }
 }
 
-/* The words are the list on top of the stack. Does not return. */
-static void become_command(lua_State *L, int pipes[3][2])
+/* Executes the command whose arguments are the list on top of the Lua stack. Does not return. */
+static void exec_command(lua_State *L, int pipes[3][2])
 {
     const char *argv[WORDS_MAX + 1] = {0};
 
@@ -125,13 +127,13 @@ static struct bufferevent *open_stream(struct process *process, int fd)
 }
 
 struct process *process_start(
-    struct host *host, const char *line, const char *login, process_news_fn *news, void *arg)
+    struct host *host, const char *line, const char *login, process_event_fn *callback, void *arg)
 {
     struct process *process = calloc(1, sizeof *process);
     lua_State *L = host->lab->L;
     int pipes[3][2];
 
-    *process = (struct process){.host = host, .n_open = 2, .news = news, .arg = arg};
+    *process = (struct process){.host = host, .n_open = 2, .callback = callback, .arg = arg};
     lua_pushstring(L, host->name);
     lua_pushstring(L, line);
     lua_pushstring(L, login);
@@ -145,7 +147,7 @@ struct process *process_start(
         exit(1);
     }
     if (process->pid == 0) {
-        become_command(L, pipes);
+        exec_command(L, pipes);
     }
     lua_pop(L, 1);
     lua_pushinteger(L, process->pid);
@@ -185,13 +187,13 @@ void process_input(struct process *process, const char *text, size_t len, bool e
     }
 }
 
-char *process_take(struct process *process, int stream, size_t max, size_t *len)
+char *process_read_output(struct process *process, int stream, size_t max, size_t *len)
 {
     struct evbuffer *buffer = bufferevent_get_input(process->out[stream]);
-    size_t there = evbuffer_get_length(buffer);
+    size_t available = evbuffer_get_length(buffer);
     char *text;
 
-    *len = there < max ? there : max;
+    *len = available < max ? available : max;
     if (*len == 0) {
         return NULL;
     }
@@ -215,7 +217,7 @@ bool process_ended(const struct process *process, long long *code)
 /* ---- Scheduled tasks ------------------------------------------------------------------------- */
 
 /* Nobody reads a task's output, so it goes to the lab's log. */
-static void on_task_news(void *arg)
+static void on_task_event(void *arg)
 {
     struct process **task = arg;
 
@@ -232,5 +234,5 @@ void process_start_task(struct host *host, const char *line)
 {
     struct process **task = calloc(1, sizeof(struct process *));
 
-    *task = process_start(host, line, "task", on_task_news, task);
+    *task = process_start(host, line, "task", on_task_event, task);
 }

@@ -29,7 +29,7 @@ function processes.set_up(control_port, program, stand_ins)
         "POWERSHELL_DIAGNOSTICS_OPTOUT=1" }
 end
 
---- The words of a line, as CommandLineToArgvW splits it.
+--- Splits a command line into arguments, as CommandLineToArgvW does.
 function processes.split(line)
     local words, word, quoted, i = {}, nil, false, 1
     while i <= #line do
@@ -75,7 +75,7 @@ local function powershell(host, words)
     return argv
 end
 
-local function program_of(host, line)
+local function make_argv(host, line)
     local words = processes.split(line)
     local name = words[1]:lower():gsub("%.exe$", "")
     if name == "powershell" then
@@ -85,9 +85,9 @@ local function program_of(host, line)
         table.unpack(words) }
 end
 
---- Begin a session. Returns its number, and the words of the real program.
+--- Begins a session. Returns its number, and the arguments of the real program.
 function processes.command(host, line, login)
-    local argv, program = { table.unpack(environment) }, program_of(host, line)
+    local argv, program = { table.unpack(environment) }, make_argv(host, line)
     last_session = last_session + 1
     processes.sessions[last_session] = { host = host, login = login, shares = {}, files = {} }
     argv[#argv + 1], argv[#argv + 2] = "LAB_SESSION=" .. last_session, "COMPUTERNAME=" .. host.name:upper()
@@ -106,7 +106,7 @@ function processes.kill_all(host)
 end
 
 function functions.child(host, program, arguments)
-    return program_of(host, program == "cmd.exe" and arguments:match '^/s /c "(.*)"$' or program .. " " .. arguments)
+    return make_argv(host, program == "cmd.exe" and arguments:match '^/s /c "(.*)"$' or program .. " " .. arguments)
 end
 
 function functions.script(host, text)
@@ -131,7 +131,7 @@ end
 
 -- ---- Time ------------------------------------------------------------------------------------
 
---- A time of lab_ticks as the host's clock shows it.
+--- Converts a time of lab_ticks to the host's clock.
 function processes.date(host, ticks)
     return calls.time(ticks + math.floor(host.clock * TICKS_A_SECOND) + TICKS_OF_1970)
 end
@@ -142,7 +142,7 @@ function functions.uptime(host) return lab_ticks() - host.booted + (host.uptime_
 
 -- ---- The registry: host.registry has the volatile keys ---------------------------------------
 
-local function names_of(set, pattern)
+local function match_names(set, pattern)
     local names = {}
     for name in pairs(set) do
         names[#names + 1] = name:match(pattern)
@@ -166,8 +166,8 @@ functions["registry.create"] = function(host, key, options, sddl)
     host.registry[key], host.key_rights[key] = host.registry[key] or {}, host.key_rights[key] or sddl
 end
 
-functions["registry.keys"] = function(host, key) return names_of(host.registry, "^" .. key .. "\\([^\\]*)$") end
-functions["registry.values"] = function(host, key) return names_of(host.registry[key], ".*") end
+functions["registry.keys"] = function(host, key) return match_names(host.registry, "^" .. key .. "\\([^\\]*)$") end
+functions["registry.values"] = function(host, key) return match_names(host.registry[key], ".*") end
 functions["registry.set"] = function(host, key, name, value) host.registry[key][name] = value end
 
 functions["registry.exists"] = function(host, key)

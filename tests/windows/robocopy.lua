@@ -1,4 +1,4 @@
--- robocopy.exe of the model: the switches that Baton uses, its exit codes (a bit mask), what it prints.
+-- Models robocopy.exe: the switches that Baton uses, its exit codes (a bit mask) and its output.
 
 local calls = require "calls"
 local volume = require "volume"
@@ -16,7 +16,7 @@ local MESSAGES = {
     [volume.FULL] = "There is not enough space on the disk.",
 }
 
-local WAITS = 0.01 -- a second of /W takes so long here
+local WAITS = 0.01 -- real seconds per second of /W
 
 -- Switches without a value, with one, and those that take names until the next switch.
 local PLAIN = { ["/e"] = true, ["/bytes"] = true, ["/ndl"] = true, ["/njh"] = true, ["/njs"] = true, ["/nc"] = true,
@@ -24,7 +24,7 @@ local PLAIN = { ["/e"] = true, ["/bytes"] = true, ["/ndl"] = true, ["/njh"] = tr
 local VALUED = { ["/copy"] = true, ["/dcopy"] = true, ["/r"] = true, ["/w"] = true, ["/mt"] = true }
 local LISTED = { ["/xf"] = true, ["/xd"] = true }
 
-local function options_of(words)
+local function parse_options(words)
     local options = { from = words[2], to = words[3], files = {}, ["/xf"] = {}, ["/xd"] = {}, ["/r"] = "1000000",
         ["/w"] = "30" }
     local list = options.files
@@ -45,16 +45,16 @@ local function options_of(words)
     return options
 end
 
-local function like(name, pattern)
+local function matches_glob(name, pattern)
     local lua = pattern:lower():gsub("[%^%$%(%)%%%.%[%]%+%-]", "%%%0"):gsub("%*", ".*"):gsub("%?", ".")
     return name:lower():find("^" .. lua .. "$") ~= nil
 end
 
--- A name with a backslash is a path.
+-- Returns true if a pattern in the list matches. A pattern with a backslash is matched against the path.
 local function is_listed(list, name, path)
     for _, pattern in ipairs(list) do
         local whole = pattern:find "\\"
-        if like(whole and path or name, whole and volume.normal(pattern) or pattern) then
+        if matches_glob(whole and path or name, whole and volume.normal(pattern) or pattern) then
             return true
         end
     end
@@ -68,30 +68,31 @@ local function is_wanted(run, one)
     return #run.options.files == 0 or is_listed(run.options.files, one.name, one.path)
 end
 
-local function complain(run, code, what, path)
-    run.say(("2026/11/25 12:00:00 ERROR %d (0x%08X) %s %s\r\n%s\r\n"):format(code, code, what, path, MESSAGES[code]))
+local function print_error(run, code, what, path)
+    run.emit(("2026/11/25 12:00:00 ERROR %d (0x%08X) %s %s\r\n%s\r\n"):format(code, code, what, path, MESSAGES[code]))
 end
 
--- Tries as often as /R says.
-local function try(run, what, path, action)
+-- Runs the action, with as many retries as /R allows.
+local function run_with_retries(run, what, path, action)
     for attempt = 0, tonumber(run.options["/r"]) do
         local done, code = action()
         if done then
             return true
         end
-        complain(run, code, what, path)
+        print_error(run, code, what, path)
         if attempt == tonumber(run.options["/r"]) then
-            run.say "\r\nERROR: RETRY LIMIT EXCEEDED.\r\n\r\n"
+            run.emit "\r\nERROR: RETRY LIMIT EXCEEDED.\r\n\r\n"
             run.code = run.code | FAILED
             return false
         end
         calls.sleep(tonumber(run.options["/w"]) * WAITS)
-        run.say(("Waiting %s seconds... Retrying...\r\n"):format(run.options["/w"]))
+        run.emit(("Waiting %s seconds... Retrying...\r\n"):format(run.options["/w"]))
     end
 end
 
--- The switch that leaves out a file that both have, by its class: changed, newer or older; "" where it is the same.
-local function switch_of(file, old)
+-- Returns the switch that would exclude a file that exists on both sides (changed, newer or older), or "" if it is the
+-- same.
+local function get_exclude_switch(file, old)
     if file.time == old.time then
         return #old.text == #file.text and "" or "/xc"
     end
@@ -101,15 +102,15 @@ end
 local function copy_file(run, one, target)
     local old = volume.read(run.host, target)
     local file = volume.read(run.host, one.path)
-    local switch = old and file and switch_of(file, old)
+    local switch = old and file and get_exclude_switch(file, old)
     if switch == "" or switch and run.options[switch] then
         return
     end
     local line = ("\t\t%14d\t%s\r\n"):format(file and #file.text or 0, one.path)
-    if run.host.faults.robocopy then -- so long a time for each file
+    if run.host.faults.robocopy then -- seconds per file
         calls.sleep(run.host.faults.robocopy)
     end
-    local done = try(run, "Copying File", one.path, function()
+    local done = run_with_retries(run, "Copying File", one.path, function()
         local now, code = volume.read(run.host, one.path)
         if not now then
             return nil, code
@@ -119,13 +120,13 @@ local function copy_file(run, one, target)
         return volume.write(run.host, target, now.text, now)
     end)
     if done then
-        run.say("100%  " .. line) -- With /MT it names a file only when that is done.
+        run.emit("100%  " .. line) -- With /MT a file is listed only after it is copied.
         run.code = run.code | COPIED
     end
 end
 
--- Does the target have what the source does not?
-local function look_for_extras(run, from, to)
+-- Sets the EXTRA bit if the target has files that the source lacks.
+local function check_extra_files(run, from, to)
     local has = {}
     for _, one in ipairs(volume.list(run.host, from) or {}) do
         has[one.name:lower()] = true
@@ -141,17 +142,17 @@ end
 local function copy_folder(run, from, to, level)
     local list, code = volume.list(run.host, from)
     if not list then
-        complain(run, code, "Accessing Source Directory", from .. "\\")
+        print_error(run, code, "Accessing Source Directory", from .. "\\")
         run.code = run.code | (level == 1 and FATAL or FAILED)
         return
     end
     local made, why = volume.make(run.host, to)
     if not made then
-        complain(run, why, "Creating Destination Directory", to .. "\\")
+        print_error(run, why, "Creating Destination Directory", to .. "\\")
         run.code = run.code | (level == 1 and FATAL or FAILED)
         return
     end
-    look_for_extras(run, from, to)
+    check_extra_files(run, from, to)
     for _, one in ipairs(list) do
         if not one.folder and is_wanted(run, one) then
             copy_file(run, one, to .. "\\" .. one.name)
@@ -164,13 +165,13 @@ local function copy_folder(run, from, to, level)
     end
 end
 
-function robocopy.run(host, words, say)
-    local options, wrong = options_of(words)
+function robocopy.run(host, words, emit)
+    local options, wrong = parse_options(words)
     if not options then
-        say(('\r\nERROR : Invalid Parameter #%d : "%s"\r\n'):format(#words, wrong))
+        emit(('\r\nERROR : Invalid Parameter #%d : "%s"\r\n'):format(#words, wrong))
         return FATAL
     end
-    local run = { host = host, options = options, say = say, code = 0 }
+    local run = { host = host, options = options, emit = emit, code = 0 }
     copy_folder(run, volume.normal(options.from), volume.normal(options.to), 1)
     return run.code
 end

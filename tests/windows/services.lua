@@ -40,7 +40,7 @@ local function set_pending(host, service, verb)
     service.pending_until = host.lab.now() + (fault == "hung" and math.huge or tonumber(fault) or host.delays[verb])
 end
 
-local function finish(host, name, service)
+local function finish_pending(host, name, service)
     service.pending_until = nil
     if service.status == "StartPending" then
         service.status, service.last_exit = service.exit_code and "Stopped" or "Running", service.exit_code
@@ -63,7 +63,7 @@ function services.settle(host)
             end
         end
         if host.lab.now() >= (service.pending_until or math.huge) and service.status:find "Pending" then
-            finish(host, name, service)
+            finish_pending(host, name, service)
         end
     end
 end
@@ -81,7 +81,7 @@ function services.boot(host)
     end
 end
 
--- The service's process ends without a stop.
+-- Ends the service's process without a stop, and schedules its recovery action.
 function services.crash(host, name)
     local service = host.services[name]
     services.settle(host)
@@ -183,7 +183,7 @@ cmdlets["get-ciminstance"] = function(host, args)
         local item = is_service and { Name = name, DisplayName = service.display, PathName = path,
                 State = service.status:gsub("Pending", " Pending"), ProcessId = runs and pid_of(service) or 0,
                 ExitCode = service.last_exit or 0, ServiceSpecificExitCode = 0, StartMode = MODES[service.start],
-                StartName = accounts.shown(host, service.account or "EXAMPLE\\smartermail") }
+                StartName = accounts.localize(host, service.account or "EXAMPLE\\smartermail") }
             or (runs or service.leftover)
                 and { ProcessId = pid_of(service), Name = path:match '([^\\]*%.exe)', CommandLine = path }
         if item and (not args.filter or matches(item, args.filter)) then

@@ -1,6 +1,5 @@
--- Writes every PowerShell script that the modules of lua/ send, with hostile values in it, into the
--- folder given: snippets.lua FOLDER. A module that can send PowerShell and is not known here is an
--- error, and so is a line of it that sends something and was not come by.
+-- snippets.lua FOLDER: writes every PowerShell script that the modules of lua/ send into FOLDER, with hostile values in
+-- it. Fails if a module that can send PowerShell is not listed here, or if a line that sends a script was not run.
 
 package.path = (arg[0]:match("^(.*)/[^/]*/[^/]*$") or ".") .. "/policy/?.lua;" .. package.path
 arg[0] = arg[0]:gsub("/windows/[^/]*$", "/policy/x.lua") -- where minihost looks for the tree
@@ -9,7 +8,7 @@ local minihost = require "minihost"
 local folder, count, by_module = arg[1], 0, {}
 local HOSTILE = "it's \u{2019}; $(exit) `n \"x\" | & { %s %PATH% [x] \u{1F4E7} ünï"
 
--- Calls every function that it finds, with a node; what it says does not matter.
+-- Calls every function in `value` with a node, recursively, and ignores the results.
 local function call_all(value, node, seen)
     if type(value) == "function" then
         pcall(value, node)
@@ -21,8 +20,8 @@ local function call_all(value, node, seen)
     end
 end
 
--- Every function of a module, with hostile values behind the node.
-local function all_of(m)
+-- Wraps every function of a module, so that it gets a node and hostile values as its arguments.
+local function wrap_all(m)
     local list = {}
     for key, value in pairs(m) do
         list[key] = type(value) == "function" and function(node)
@@ -32,35 +31,34 @@ local function all_of(m)
     return list
 end
 
-local function all_of_copies(_, m)
+local function wrap_copies(_, m)
     local copy = { from = HOSTILE, to = HOSTILE .. "\\", skip = { HOSTILE, "b" }, back = true, last = true }
-    return { function(node) m.run(node, copy) end, function(node) m.forget(node, copy) end,
+    return { function(node) m.run(node, copy) end, function(node) m.remove_state_files(node, HOSTILE, HOSTILE) end,
         function(node) m.is_unchanged(node, copy) end,
         function(node) m.run(node, { from = "C:\\", to = HOSTILE, only = { HOSTILE, "dat" } }) end,
-        function(node) m.replaced(node, HOSTILE) end, function(node) m.clean(node, HOSTILE) end }
+        function(node) m.measure_replaced_files(node, HOSTILE) end,
+        function(node) m.remove_replaced_files(node, HOSTILE) end }
 end
 
 local made = {
     windows = function(_, m)
-        local list = all_of(m)
-        list.service, list.clock = m.service { HOSTILE }, function(node) return m.clock(node, 1) end
+        local list = wrap_all(m)
+        list.service, list.read_clock = m.service { HOSTILE }, function(node) return m.read_clock(node, 1) end
         list.address = m.address { ip = HOSTILE, cidr = "10.9.0.100/24", interface = HOSTILE }
         list.status_request = function() return m.status_request { { port = 25 }, { node = true } } end
         list.share_request = function() return m.share_request(HOSTILE, 1) end
         list.disk_probe = function() return m.disk_probe { path = HOSTILE, every = 1, timeout = 1 } end
         return list
     end,
-    iis = function(_, m) return { m.pool { HOSTILE }, function(node) return m.bindings(node, HOSTILE) end } end,
+    iis = function(_, m) return { m.pool { HOSTILE }, function(node) return m.list_bindings(node, HOSTILE) end } end,
     cross_platform = function(_, m)
-        return function(node)
-            m.run(node, 1, "", "Write-Output $args[0]", HOSTILE)
-            m.ask(node, "", "Write-Output $args[0]", {}, HOSTILE)
-        end
+        return function(node) m.run(node, 1, "", "Write-Output $args[0]", HOSTILE) end
     end,
     file_server = function(_, m)
         return function(node)
             local addresses = { [node] = "10.9.0.1 fe80::1" }
-            return m.check { server = "nas01", system = "windows", timeout = 5, addresses = addresses }.run(node)
+            return m.make_fence_preflight_check { server = "nas01", system = "windows", timeout = 5,
+                addresses = addresses }.run(node)
         end
     end,
     watcher_windows = function(_, m)
@@ -81,22 +79,23 @@ local made = {
             settings = { ["server01/vm"] = HOSTILE } }
         return function(node) return m.from_xml(element, {})[1].run(node) end
     end,
-    windows_login = function(_, m) return m.enter end,
-    copies = all_of_copies,
-    windows_copies = all_of_copies,
-    windows_file_edits = function(_, m) return all_of(m) end,
-    windows_files = function(_, m) return all_of(m) end,
+    windows_login = function(_, m) return m.check_login end,
+    windows_copies = wrap_copies,
+    windows_file_edits = function(_, m) return wrap_all(m) end,
+    files = function(_, m) return wrap_all(m) end,
     shared_folder = function(_, m)
-        local list = all_of(m)
-        list.make = function(node) return m.make(node, HOSTILE, { like = "", grant = HOSTILE .. "," .. HOSTILE }) end
-        list.sign = function(node) return m.sign(node, HOSTILE, node) end
+        local list = wrap_all(m)
+        list.create = function(node)
+            return m.create(node, HOSTILE, { like = "", grant = HOSTILE .. "," .. HOSTILE })
+        end
+        list.claim = function(node) return m.claim(node, HOSTILE, node) end
         return list
     end,
     preflight = function(host, m)
         return function(node)
             host.node("server02", { transport = "winrm" })
             local spec = { resources = {}, probes = { share = { kind = "share" } } }
-            for _, one in ipairs(m.checks(spec, { clock = function() end, ask = function() end })) do
+            for _, one in ipairs(m.make_checks(spec, { clock = function() end, run_probe = function() end })) do
                 pcall(one.run, node)
             end
         end
@@ -115,15 +114,12 @@ local made = {
             return m.gateway_probe { every = 10, timeout = 5 }.run(node)
         end
     end,
-    bindings = function(_, m)
-        return function(node) return m.ports_are_bound(node, { 25 }, HOSTILE), m.sites_are_bound(node, HOSTILE) end
-    end,
     nlb = function(host, m)
         return { m.node { interface = HOSTILE }, m.node { interface = HOSTILE, drain = 5 },
             function(node)
-                m.facts(node, HOSTILE)
-                m.look_from(host.node("server02", {}), node, HOSTILE, 5)
-                return m.stop_from(host.node("server02", {}), node, HOSTILE, 5)
+                m.read_settings(node, HOSTILE)
+                m.check_remotely(host.node("server02", {}), node, HOSTILE, 5)
+                return m.stop_remotely(host.node("server02", {}), node, HOSTILE, 5)
             end }
     end,
 }
@@ -134,12 +130,12 @@ debug.sethook(function(_, line)
     ran[debug.getinfo(2, "S").short_src .. ":" .. line] = true
 end, "l")
 
-local function not_come_by(name)
+local function list_missed_lines(name)
     local number, missed = 0, {}
     for line in io.lines(minihost.root .. "/" .. minihost.find(name)) do
         number = number + 1
-        local sends = line:find "powershell%.r%a+%(" or line:find "_platform%.run%(" or line:find "_platform%.ask%("
-            or line:find "[^%w_]ps%("
+        local sends = line:find "powershell%.r%a+%(" or line:find "_platform%.run[%l_]*%("
+            or line:find "[^%w_]run_powershell%("
         local is_code = not line:find "function" and not line:find "^%s*%-%-"
         if sends and is_code and not ran[minihost.find(name) .. ":" .. number] then
             missed[#missed + 1] = tostring(number)
@@ -148,7 +144,7 @@ local function not_come_by(name)
     return missed
 end
 
--- What nodes answer, where more is asked after a good answer only.
+-- Responses for modules that send further scripts only after a successful one.
 local ANSWERS = { preflight = {}, file_server = {}, shared_folder = {},
     smartermail_checks = { out = "domainlist.xml\r\n" } }
 
@@ -172,9 +168,10 @@ for file in list:lines() do
     if not by_module[name] then
         error(file .. " sent no PowerShell")
     end
-    local missed = not_come_by(name)
+    local missed = list_missed_lines(name)
     if #missed > 0 then
-        error(("%s sends something that was not sent here, at line %s"):format(file, table.concat(missed, ", ")))
+        error(("%s has code that sends PowerShell "
+            .. "and was not run, at line %s"):format(file, table.concat(missed, ", ")))
     end
 end
 list:close()

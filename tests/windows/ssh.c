@@ -1,9 +1,9 @@
-/* OpenSSH on a host: a real sshd runs `windows_lab --shell`, which hands the line to the host's
- * cmd.exe.
+/* Models OpenSSH on a host: a real sshd runs `windows_lab --shell`, which forwards the command line
+ * to the host's cmd.exe.
  *
- * To the host go the line with a zero behind it, and then standard input. From it come pieces: a
- * letter ('o'utput, 'e'rrors, e'x'it), a length or the exit code in four bytes, the bytes. As on
- * Windows, what runs ends with the connection. */
+ * The shell sends the NUL-terminated command line, and then stdin. The host sends frames: a letter
+ * ('o'utput, 'e'rrors, e'x'it), the length or the exit code in four bytes, and the data. As on
+ * Windows, the command ends with the connection. */
 #include "lab.h"
 
 #include <event2/buffer.h>
@@ -22,7 +22,7 @@
 struct session {
     struct host *host;
     struct bufferevent *bev;
-    struct process *process; /* NULL: the line has not come yet */
+    struct process *process; /* NULL until the command line has arrived */
     struct session *prev, *next;
 };
 
@@ -36,14 +36,14 @@ static void session_free(struct session *session)
     free(session);
 }
 
-static void put_piece(struct session *session, char kind, uint32_t number, const char *bytes)
+static void send_frame(struct session *session, char kind, uint32_t number, const char *bytes)
 {
     bufferevent_write(session->bev, &kind, 1);
     bufferevent_write(session->bev, &number, 4);
     bufferevent_write(session->bev, bytes, bytes != NULL ? number : 0);
 }
 
-static void on_session_news(void *arg)
+static void on_process_event(void *arg)
 {
     struct session *session = arg;
     long long code;
@@ -51,13 +51,13 @@ static void on_session_news(void *arg)
     char *text;
 
     for (int stream = 0; stream < 2; stream++) {
-        while ((text = process_take(session->process, stream, PIECE_MAX, &len)) != NULL) {
-            put_piece(session, "oe"[stream], (uint32_t)len, text);
+        while ((text = process_read_output(session->process, stream, PIECE_MAX, &len)) != NULL) {
+            send_frame(session, "oe"[stream], (uint32_t)len, text);
             free(text);
         }
     }
     if (process_ended(session->process, &code)) {
-        put_piece(session, 'x', (uint32_t)code, NULL);
+        send_frame(session, 'x', (uint32_t)code, NULL);
     }
 }
 
@@ -72,14 +72,14 @@ static void on_session_input(struct bufferevent *bev, void *arg)
         return;
     }
     if (session->process == NULL) {
-        session->process = process_start(session->host, text, "key", on_session_news, session);
+        session->process = process_start(session->host, text, "key", on_process_event, session);
         line = strlen(text) + 1;
     }
     process_input(session->process, text + line, len - line, false);
     evbuffer_drain(in, len);
 }
 
-static void on_session_gone(struct bufferevent *bev, short what, void *arg)
+static void on_session_closed(struct bufferevent *bev, short what, void *arg)
 {
     (void)bev;
     (void)what;
@@ -97,15 +97,15 @@ void ssh_accept(struct evconnlistener *listener, int fd, struct sockaddr *from, 
     session->host = host;
     session->bev =
         bufferevent_socket_new(evconnlistener_get_base(listener), fd, BEV_OPT_CLOSE_ON_FREE);
-    bufferevent_setcb(session->bev, on_session_input, NULL, on_session_gone, session);
+    bufferevent_setcb(session->bev, on_session_input, NULL, on_session_closed, session);
     bufferevent_enable(session->bev, EV_READ);
     DL_APPEND(sessions, session);
-    if (wsman_misbehaves(host, "down", text, sizeof text)) {
+    if (wsman_has_fault(host, "down", text, sizeof text)) {
         session_free(session);
     }
 }
 
-void ssh_lose_all(struct host *host)
+void ssh_close_all(struct host *host)
 {
     struct session *session, *next;
 
@@ -131,7 +131,7 @@ int ssh_count(const struct host *host)
 
 /* ---- The shell ------------------------------------------------------------------------------- */
 
-static bool put_all(int fd, const char *bytes, size_t len)
+static bool write_all(int fd, const char *bytes, size_t len)
 {
     for (ssize_t put; len > 0; bytes += put, len -= (size_t)put) {
         if ((put = write(fd, bytes, len)) <= 0) {
@@ -141,7 +141,7 @@ static bool put_all(int fd, const char *bytes, size_t len)
     return true;
 }
 
-/* Baton never ends its input but to go away, so that ends the session here. */
+/* Baton closes stdin only when it disconnects, so EOF ends the session. */
 int ssh_shell(const char *place)
 {
     static char bytes[PIECE_MAX];
@@ -152,7 +152,7 @@ int ssh_shell(const char *place)
     bool good = line != NULL &&
                 evutil_parse_sockaddr_port(place, (struct sockaddr *)&address, &len) == 0 &&
                 connect(fd, (struct sockaddr *)&address, sizeof address) == 0 &&
-                put_all(fd, line, strlen(line) + 1);
+                write_all(fd, line, strlen(line) + 1);
 
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     while (good && poll(both, 2, -1) > 0) {
@@ -162,7 +162,7 @@ int ssh_shell(const char *place)
 
         if (both[1].revents == 0) {
             got = read(STDIN_FILENO, bytes, sizeof bytes);
-            good = got > 0 && put_all(fd, bytes, (size_t)got);
+            good = got > 0 && write_all(fd, bytes, (size_t)got);
             continue;
         }
         good = recv(fd, &kind, 1, MSG_WAITALL) == 1 && recv(fd, &number, 4, MSG_WAITALL) == 4;
@@ -170,7 +170,7 @@ int ssh_shell(const char *place)
             return number < SSH_FAILED ? (int)number : 1;
         }
         good = good && recv(fd, bytes, number, MSG_WAITALL) == (ssize_t)number &&
-               put_all(kind == 'o' ? STDOUT_FILENO : STDERR_FILENO, bytes, number);
+               write_all(kind == 'o' ? STDOUT_FILENO : STDERR_FILENO, bytes, number);
     }
     return SSH_FAILED;
 }

@@ -1,11 +1,11 @@
--- The disks of the model: those of each host, and shares that all hosts see. What fails gives nil and
--- the error number of Windows, which .NET and robocopy each say in their own way.
+-- Models the disks of each host, and the shares that all hosts reach. A failing function returns nil and the Windows
+-- error number, from which files.lua and robocopy.lua make their messages.
 --
--- A tree (a host, or one of lab.shares) has `files`, texts by path in small letters, which tests may
--- set as they are; and what else is known of them: `directories`, `names` (as written), `read_only`,
--- `times` (when written and created), `denied` (paths; what is below them too), `capacity` (bytes), `vanishes`
--- (a share: after so many writes), `no_new` (no file can be made whose path begins so), `ticks_kept` (a share
--- that rounds times down to as many 100 ns).
+-- A tree (a host, or one of lab.shares) has `files`: the contents by lower-case path, which tests may set directly. Its
+-- other fields are `directories`, `names` (in their original case), `read_only`, `times` (of the last write and the
+-- creation), `denied` (paths, with all below them), `capacity` (bytes), `vanishes` (a share becomes unreachable after
+-- so many writes), `no_new` (a path prefix under which no file can be created) and `ticks_kept` (the resolution of
+-- times, in 100 ns).
 
 local accounts = require "accounts"
 
@@ -15,7 +15,7 @@ volume.NOT_FOUND, volume.NO_PATH, volume.DENIED, volume.IN_USE = 2, 3, 5, 32
 volume.NO_NETWORK_PATH, volume.EXISTS, volume.FULL, volume.NOT_EMPTY = 53, 183, 112, 145
 volume.NO_FOLDER = 267
 
--- "c:\a\.\b\\c. " is C:\a\b\c; with the prefix for long paths it is taken as it stands.
+-- Normalizes a path: "c:\a\.\b\\c. " becomes c:\a\b\c. A path with the long-path prefix only loses that prefix.
 function volume.normal(path)
     local plain = tostring(path):gsub("/", "\\")
     if plain:sub(1, 4) == "\\\\?\\" then
@@ -53,7 +53,7 @@ function volume.share_of(lab, path)
     end
 end
 
--- The tree that a path is in, its key there, and the path as it is written; nil and the error.
+-- Returns the tree that a path is in, its key there and its normalized form, or nil and the error.
 function volume.place(host, path)
     local name, tree = volume.normal(path), host
     if name:sub(1, 2) == "\\\\" then
@@ -111,7 +111,7 @@ local function is_folder(tree, key)
     return false
 end
 
--- Times are in 100 ns since the year 1, and no two writes have the same.
+-- Times are in 100 ns since the year 1, and each write gets a different one.
 local TICKS_OF_1970 = 621355968000000000
 local last = 0
 local function now(tree)
@@ -119,23 +119,23 @@ local function now(tree)
     return last
 end
 
-local function kept(tree, ticks)
+local function round_time(tree, ticks)
     return ticks - ticks % (tree.ticks_kept or 1)
 end
 
--- When a file was last written, and when created; tests may have set it behind our back.
-local function times_of(tree, key)
+-- Returns a file's write and creation times. A file that a test has changed directly counts as written now.
+local function get_times(tree, key)
     local known = tree.times[key]
     if not known or known.text ~= tree.files[key] then
-        local at = kept(tree, now(tree))
+        local at = round_time(tree, now(tree))
         known = { text = tree.files[key], at = at, created = known and known.created or at }
         tree.times[key] = known
     end
     return known
 end
 
--- May another open it for `access` ("read" or "write"), while the first keeps it open as it does?
--- host.open: { key, access, share = "none" | "read" … } of each stream that is open.
+-- Returns true if the share modes of all open streams allow opening the file for `access` ("read" or "write").
+-- host.open has { key, access, share = "none" | "read" … } for each open stream.
 function volume.is_free(host, path, access, share)
     local key = volume.normal(path):lower()
     for _, one in pairs(host.open or {}) do
@@ -150,7 +150,7 @@ end
 
 -- ---- Files -------------------------------------------------------------------------------------
 
--- { text, time, created, read_only, name }.
+-- Returns { text, time, created, read_only, name }.
 function volume.read(host, path)
     local tree, key, name = volume.place(host, path)
     if not tree then
@@ -160,12 +160,12 @@ function volume.read(host, path)
     elseif tree.files[key] == nil then
         return nil, is_folder(tree, volume.parent(key)) and volume.NOT_FOUND or volume.NO_PATH
     end
-    local times = times_of(tree, key)
+    local times = get_times(tree, key)
     return { text = tree.files[key], time = times.at, created = times.created,
         read_only = tree.read_only[key] or false, name = tree.names[key] or name }
 end
 
-local function used(tree)
+local function count_used_bytes(tree)
     local sum = 0
     for _, text in pairs(tree.files) do
         sum = sum + #text
@@ -173,7 +173,7 @@ local function used(tree)
     return sum
 end
 
--- `as`: times and read_only of a file that it is a copy of.
+-- Writes a file. If it is a copy, `as` is the original, whose times and read_only it gets.
 function volume.write(host, path, text, as)
     local tree, key, name = volume.place(host, path)
     if not tree then
@@ -188,15 +188,15 @@ function volume.write(host, path, text, as)
         return nil, volume.DENIED
     elseif tree.no_new and tree.files[key] == nil and key:sub(1, #tree.no_new) == tree.no_new:lower() then
         return nil, volume.DENIED
-    elseif tree.capacity and used(tree) - #(tree.files[key] or "") + #text > tree.capacity then
+    elseif tree.capacity and count_used_bytes(tree) - #(tree.files[key] or "") + #text > tree.capacity then
         return nil, volume.FULL
     end
     local at = now(tree)
-    local created = tree.files[key] and times_of(tree, key).created or at
+    local created = tree.files[key] and get_times(tree, key).created or at
     tree.names[key] = tree.files[key] and tree.names[key] or name
     tree.files[key] = text
-    tree.times[key] = { text = text, at = kept(tree, as and as.time or at),
-        created = kept(tree, as and as.created or created) }
+    tree.times[key] = { text = text, at = round_time(tree, as and as.time or at),
+        created = round_time(tree, as and as.created or created) }
     tree.read_only[key] = as and as.read_only or nil
     return true
 end
@@ -207,7 +207,7 @@ function volume.set_time(host, path, ticks)
         return nil, code
     end
     local tree, key = volume.place(host, path)
-    tree.times[key].at = kept(tree, ticks)
+    tree.times[key].at = round_time(tree, ticks)
     return true
 end
 
@@ -228,7 +228,7 @@ function volume.delete(host, path, even_read_only)
     return true
 end
 
--- A rename; a file that is read-only can be renamed.
+-- Renames a file, even a read-only one.
 function volume.move(host, from, to)
     local file, code = volume.read(host, from)
     if not file then
@@ -268,7 +268,7 @@ function volume.is_folder(host, path)
     return false, is_folder(tree, volume.parent(key)) and volume.NOT_FOUND or volume.NO_PATH
 end
 
--- With all that are above it.
+-- Creates a folder and its parents.
 function volume.make(host, path, acl)
     local tree, key, name = volume.place(host, path)
     if not tree then
@@ -290,7 +290,7 @@ function volume.make(host, path, acl)
     return true
 end
 
--- What is in a folder: { name, path, folder = bool }, sorted; nil and the error.
+-- Returns a folder's sorted entries as { name, path, folder = bool }, or nil and the error.
 function volume.list(host, path)
     local there, why = volume.is_folder(host, path)
     if not there then
@@ -319,7 +319,7 @@ function volume.list(host, path)
     return out
 end
 
--- Only where it is empty.
+-- Removes an empty folder.
 function volume.remove(host, path)
     local list, why = volume.list(host, path)
     if not list then
@@ -336,7 +336,7 @@ function volume.remove(host, path)
     return true
 end
 
--- A rename with all that is in it.
+-- Renames a folder with its contents.
 function volume.move_folder(host, from, to)
     local there, why = volume.is_folder(host, from)
     if not there then
@@ -346,7 +346,7 @@ function volume.move_folder(host, from, to)
     end
     local tree, old, old_name = volume.place(host, from)
     local other, new, new_name = volume.place(host, to)
-    assert(tree == other, "there is no way from one volume to another")
+    assert(tree == other, "a folder can't be moved to another volume")
     local may, no = may_write(tree, old)
     if not may then
         return nil, no

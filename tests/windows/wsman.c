@@ -1,4 +1,4 @@
-/* WS-Management from the host's side (MS-WSMV, DSP0226). */
+/* The server side of WS-Management (MS-WSMV, DSP0226). */
 #include "lab.h"
 
 #include <event2/buffer.h>
@@ -26,7 +26,7 @@
 #define FAULT        "http://schemas.dmtf.org/wbem/wsman/1/wsman/fault"
 
 #define SHELLS_MAX   5    /* MaxShellsPerUser of older hosts */
-#define COMMANDS_MAX 1    /* of one shell at once: stricter than most */
+#define COMMANDS_MAX 1    /* concurrent commands per shell; stricter than most hosts */
 #define LINE_MAX_CMD 8191 /* of cmd.exe */
 #define PIECE_MAX    (32 << 10)
 
@@ -34,7 +34,7 @@ struct command {
     struct shell *shell;
     char id[40];
     struct process *process;
-    struct receive *receive; /* one that waits; NULL: none */
+    struct receive *receive; /* the pending Receive, or NULL */
     struct command *prev, *next;
 };
 
@@ -45,7 +45,7 @@ struct shell {
     struct shell *prev, *next;
 };
 
-struct asked { /* of one message */
+struct message { /* a parsed request */
     struct evhttp_request *request;
     struct host *host;
     char action[160], message_id[128], resource[160], shell[64], command[64], to[256];
@@ -56,81 +56,84 @@ struct asked { /* of one message */
 };
 
 struct receive {
-    struct asked *asked;
+    struct message *message;
     struct command *command;
     struct event *timer;
 };
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-static char *value(const struct asked *asked, const char *path)
+static char *xpath_string(const struct message *message, const char *path)
 {
-    xmlXPathObject *found = xmlXPathEvalExpression(BAD_CAST path, asked->xpath);
+    xmlXPathObject *found = xmlXPathEvalExpression(BAD_CAST path, message->xpath);
     char *text = found != NULL ? (char *)xmlXPathCastToString(found) : NULL;
 
     xmlXPathFreeObject(found);
     return text != NULL ? text : strdup("");
 }
 
-static void take(const struct asked *asked, const char *path, char *out, size_t size)
+static void copy_xpath(const struct message *message, const char *path, char *out, size_t size)
 {
-    char *text = value(asked, path);
+    char *text = xpath_string(message, path);
 
     snprintf(out, size, "%s", text);
     free(text);
 }
 
-static double duration(const char *text)
+static double parse_duration(const char *text)
 {
     double seconds = 60;
 
     return sscanf(text, "PT%lfS", &seconds) == 1 ? seconds : 60;
 }
 
-static void asked_free(struct asked *asked)
+static void message_free(struct message *message)
 {
-    xmlXPathFreeContext(asked->xpath);
-    xmlFreeDoc(asked->doc);
-    free(asked);
+    xmlXPathFreeContext(message->xpath);
+    xmlFreeDoc(message->doc);
+    free(message);
 }
 
-static struct asked *asked_read(struct host *host, struct evhttp_request *request)
+static struct message *message_parse(struct host *host, struct evhttp_request *request)
 {
     struct evbuffer *body = evhttp_request_get_input_buffer(request);
     size_t len = evbuffer_get_length(body);
-    struct asked *asked = calloc(1, sizeof *asked);
+    struct message *message = calloc(1, sizeof *message);
     char text[64];
 
-    asked->host = host;
-    asked->request = request;
-    asked->doc = xmlReadMemory(
+    message->host = host;
+    message->request = request;
+    message->doc = xmlReadMemory(
         (const char *)evbuffer_pullup(body, -1), (int)len, NULL, NULL,
         XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-    asked->xpath = asked->doc != NULL ? xmlXPathNewContext(asked->doc) : NULL;
-    if (asked->xpath == NULL) {
-        asked_free(asked);
+    message->xpath = message->doc != NULL ? xmlXPathNewContext(message->doc) : NULL;
+    if (message->xpath == NULL) {
+        message_free(message);
         return NULL;
     }
-    xmlXPathRegisterNs(asked->xpath, BAD_CAST "s", BAD_CAST S);
-    xmlXPathRegisterNs(asked->xpath, BAD_CAST "a", BAD_CAST A);
-    xmlXPathRegisterNs(asked->xpath, BAD_CAST "w", BAD_CAST W);
-    xmlXPathRegisterNs(asked->xpath, BAD_CAST "r", BAD_CAST R);
-    take(asked, "/s:Envelope/s:Header/a:Action", asked->action, sizeof asked->action);
-    take(asked, "/s:Envelope/s:Header/a:MessageID", asked->message_id, sizeof asked->message_id);
-    take(asked, "/s:Envelope/s:Header/a:To", asked->to, sizeof asked->to);
-    take(asked, "/s:Envelope/s:Header/w:ResourceURI", asked->resource, sizeof asked->resource);
-    take(
-        asked, "/s:Envelope/s:Header/w:SelectorSet/w:Selector[@Name='ShellId']", asked->shell,
-        sizeof asked->shell);
-    take(asked, "//@CommandId", asked->command, sizeof asked->command);
-    take(asked, "/s:Envelope/s:Header/w:OperationTimeout", text, sizeof text);
-    asked->timeout_s = duration(text);
-    return asked;
+    xmlXPathRegisterNs(message->xpath, BAD_CAST "s", BAD_CAST S);
+    xmlXPathRegisterNs(message->xpath, BAD_CAST "a", BAD_CAST A);
+    xmlXPathRegisterNs(message->xpath, BAD_CAST "w", BAD_CAST W);
+    xmlXPathRegisterNs(message->xpath, BAD_CAST "r", BAD_CAST R);
+    copy_xpath(message, "/s:Envelope/s:Header/a:Action", message->action, sizeof message->action);
+    copy_xpath(
+        message, "/s:Envelope/s:Header/a:MessageID", message->message_id,
+        sizeof message->message_id);
+    copy_xpath(message, "/s:Envelope/s:Header/a:To", message->to, sizeof message->to);
+    copy_xpath(
+        message, "/s:Envelope/s:Header/w:ResourceURI", message->resource, sizeof message->resource);
+    copy_xpath(
+        message, "/s:Envelope/s:Header/w:SelectorSet/w:Selector[@Name='ShellId']", message->shell,
+        sizeof message->shell);
+    copy_xpath(message, "//@CommandId", message->command, sizeof message->command);
+    copy_xpath(message, "/s:Envelope/s:Header/w:OperationTimeout", text, sizeof text);
+    message->timeout_s = parse_duration(text);
+    return message;
 }
 
 /* ---- Answering ------------------------------------------------------------------------------- */
 
-static void new_id(char out[40])
+static void make_uuid(char out[40])
 {
     unsigned char r[16];
 
@@ -140,20 +143,21 @@ static void new_id(char out[40])
         r[2], r[3], r[4], r[5], r[6], r[7], r[8], r[9], r[10], r[11], r[12], r[13], r[14], r[15]);
 }
 
-/* The faults: `clear` answers unencrypted; `cut` sends so many bytes only; `flip` changes one. */
-static void send_text(const struct asked *asked, int status, struct evbuffer *body)
+/* Sends a response. The fault `clear` sends it unencrypted, `cut` truncates it to so many bytes,
+ * and `flip` changes a byte. */
+static void send_text(const struct message *message, int status, struct evbuffer *body)
 {
-    struct evkeyvalq *headers = evhttp_request_get_output_headers(asked->request);
+    struct evkeyvalq *headers = evhttp_request_get_output_headers(message->request);
     char text[32];
-    const char *type = wsman_misbehaves(asked->host, "clear", text, sizeof text)
+    const char *type = wsman_has_fault(message->host, "clear", text, sizeof text)
                            ? NULL
-                           : negotiate_seal(asked->request, body);
+                           : negotiate_seal(message->request, body);
     size_t len = evbuffer_get_length(body);
 
-    if (wsman_misbehaves(asked->host, "flip", text, sizeof text)) {
+    if (wsman_has_fault(message->host, "flip", text, sizeof text)) {
         evbuffer_pullup(body, -1)[len / 2] ^= 1;
     }
-    if (wsman_misbehaves(asked->host, "cut", text, sizeof text)) {
+    if (wsman_has_fault(message->host, "cut", text, sizeof text)) {
         struct evbuffer *part = evbuffer_new();
 
         evbuffer_remove_buffer(body, part, strtoul(text, NULL, 10) % len);
@@ -163,11 +167,11 @@ static void send_text(const struct asked *asked, int status, struct evbuffer *bo
     evhttp_add_header(
         headers, "Content-Type", type != NULL ? type : "application/soap+xml;charset=UTF-8");
     evhttp_add_header(headers, "Server", "Microsoft-HTTPAPI/2.0");
-    evhttp_send_reply(asked->request, status, status == 200 ? "" : "Internal Server Error", body);
+    evhttp_send_reply(message->request, status, status == 200 ? "" : "Internal Server Error", body);
     evbuffer_free(body);
 }
 
-bool wsman_misbehaves(struct host *host, const char *name, char *text, size_t size)
+bool wsman_has_fault(struct host *host, const char *name, char *text, size_t size)
 {
     lua_State *L = host->lab->L;
     bool is;
@@ -184,39 +188,40 @@ bool wsman_misbehaves(struct host *host, const char *name, char *text, size_t si
     return is;
 }
 
-static struct evbuffer *begin(const struct asked *asked, const char *action)
+static struct evbuffer *begin_response(const struct message *message, const char *action)
 {
     struct evbuffer *out = evbuffer_new();
     char id[40], text[8];
-    bool wrong = wsman_misbehaves(asked->host, "relates", text, sizeof text);
+    bool wrong = wsman_has_fault(message->host, "relates", text, sizeof text);
 
-    new_id(id);
+    make_uuid(id);
     evbuffer_add_printf(
         out,
         "<s:Envelope xml:lang=\"en-US\" xmlns:s=\"" S "\" xmlns:a=\"" A "\" xmlns:x=\"" XFER
         "\" xmlns:w=\"" W "\" xmlns:rsp=\"" R "\"><s:Header><a:Action>%s</a:Action><a:MessageID>"
         "uuid:%s</a:MessageID><a:To>" A "/role/anonymous</a:To><a:RelatesTo>%s</a:RelatesTo>"
         "</s:Header><s:Body>",
-        action, id, wrong ? "uuid:00000000-0000-0000-0000-000000000000" : asked->message_id);
+        action, id, wrong ? "uuid:00000000-0000-0000-0000-000000000000" : message->message_id);
     return out;
 }
 
-static void finish(struct asked *asked, struct evbuffer *out)
+static void finish_response(struct message *message, struct evbuffer *out)
 {
     char text[64];
 
     evbuffer_add_printf(out, "</s:Body></s:Envelope>");
-    if (wsman_misbehaves(asked->host, "garbage", text, sizeof text)) {
+    if (wsman_has_fault(message->host, "garbage", text, sizeof text)) {
         evbuffer_drain(out, evbuffer_get_length(out) / 2);
     }
-    send_text(asked, 200, out);
-    asked_free(asked);
+    send_text(message, 200, out);
+    message_free(message);
 }
 
-/* SOAP 1.2, 5.4, with a WSManFault in its Detail. */
-static void fault(struct asked *asked, const char *subcode, unsigned code, const char *words)
+/* Sends a SOAP fault (SOAP 1.2, 5.4) with a WSManFault in its Detail. */
+static void send_fault(
+    struct message *message, const char *subcode, unsigned code, const char *words)
 {
-    struct evbuffer *out = begin(asked, FAULT);
+    struct evbuffer *out = begin_response(message, FAULT);
 
     evbuffer_add_printf(
         out,
@@ -225,20 +230,20 @@ static void fault(struct asked *asked, const char *subcode, unsigned code, const
         "<s:Detail><f:WSManFault xmlns:f=\"http://schemas.microsoft.com/wbem/wsman/1/wsmanfault\" "
         "Code=\"%u\" Machine=\"%s\"><f:Message>%s</f:Message></f:WSManFault></s:Detail></s:Fault>"
         "</s:Body></s:Envelope>",
-        subcode, words, code, asked->host->name, words);
-    send_text(asked, 500, out);
-    asked_free(asked);
+        subcode, words, code, message->host->name, words);
+    send_text(message, 500, out);
+    message_free(message);
 }
 
 /* ---- Shells and commands --------------------------------------------------------------------- */
 
-static struct shell *find_shell(const struct asked *asked)
+static struct shell *find_shell(const struct message *message)
 {
     struct shell *shell;
 
-    DL_FOREACH(asked->host->shells, shell)
+    DL_FOREACH(message->host->shells, shell)
     {
-        if (strcasecmp(shell->id, asked->shell) == 0) {
+        if (strcasecmp(shell->id, message->shell) == 0) {
             return shell;
         }
     }
@@ -268,10 +273,10 @@ static void receive_free(struct receive *receive)
 static void command_free(struct command *command)
 {
     if (command->receive != NULL) {
-        struct asked *asked = command->receive->asked;
+        struct message *message = command->receive->message;
 
         receive_free(command->receive);
-        fault(asked, "w:InternalError", 995, "The I/O operation has been aborted.");
+        send_fault(message, "w:InternalError", 995, "The I/O operation has been aborted.");
     }
     process_stop(command->process);
     DL_DELETE(command->shell->commands, command);
@@ -288,23 +293,23 @@ static void shell_free(struct shell *shell)
     free(shell);
 }
 
-static void on_create(struct asked *asked)
+static void on_create(struct message *message)
 {
     struct evbuffer *out;
     struct shell *shell;
 
-    if (asked->host->n_shells >= SHELLS_MAX) {
-        fault(
-            asked, "w:QuotaLimit", 2150859173u,
+    if (message->host->n_shells >= SHELLS_MAX) {
+        send_fault(
+            message, "w:QuotaLimit", 2150859173u,
             "The maximum number of concurrent shells for this user has been exceeded.");
         return;
     }
     shell = calloc(1, sizeof *shell);
-    shell->host = asked->host;
-    new_id(shell->id);
-    DL_APPEND(asked->host->shells, shell);
-    asked->host->n_shells++;
-    out = begin(asked, XFER "CreateResponse");
+    shell->host = message->host;
+    make_uuid(shell->id);
+    DL_APPEND(message->host->shells, shell);
+    message->host->n_shells++;
+    out = begin_response(message, XFER "CreateResponse");
     evbuffer_add_printf(
         out,
         "<x:ResourceCreated><a:Address>%s</a:Address><a:ReferenceParameters><w:ResourceURI>" CMD
@@ -312,13 +317,13 @@ static void on_create(struct asked *asked)
         "</w:SelectorSet></a:ReferenceParameters></x:ResourceCreated><rsp:Shell><rsp:ShellId>%s"
         "</rsp:ShellId><rsp:InputStreams>stdin</rsp:InputStreams><rsp:OutputStreams>stdout stderr"
         "</rsp:OutputStreams></rsp:Shell>",
-        asked->to, shell->id, shell->id);
-    finish(asked, out);
+        message->to, shell->id, shell->id);
+    finish_response(message, out);
 }
 
 static void answer_receive(struct receive *receive);
 
-static void on_news(void *arg)
+static void on_process_event(void *arg)
 {
     struct command *command = arg;
     long long code;
@@ -329,11 +334,11 @@ static void on_news(void *arg)
     }
 }
 
-static char *line_of(const struct asked *asked)
+static char *get_command_line(const struct message *message)
 {
     xmlXPathObject *found =
-        xmlXPathEvalExpression(BAD_CAST "//r:CommandLine/r:Arguments", asked->xpath);
-    char *line = value(asked, "//r:CommandLine/r:Command");
+        xmlXPathEvalExpression(BAD_CAST "//r:CommandLine/r:Arguments", message->xpath);
+    char *line = xpath_string(message, "//r:CommandLine/r:Command");
     int count = found != NULL && found->nodesetval != NULL ? found->nodesetval->nodeNr : 0;
 
     for (int i = 0; i < count; i++) {
@@ -350,43 +355,45 @@ static char *line_of(const struct asked *asked)
     return line;
 }
 
-static void on_command(struct asked *asked, struct shell *shell)
+static void on_command(struct message *message, struct shell *shell)
 {
-    char *line = line_of(asked), skip[8];
+    char *line = get_command_line(message), skip[8];
     struct command *command, *other;
     struct evbuffer *out;
     int count = 0;
 
-    take(asked, "//w:Option[@Name='WINRS_SKIP_CMD_SHELL']", skip, sizeof skip);
+    copy_xpath(message, "//w:Option[@Name='WINRS_SKIP_CMD_SHELL']", skip, sizeof skip);
     DL_COUNT(shell->commands, other, count);
     if (strcasecmp(skip, "true") != 0 && strlen(line) > LINE_MAX_CMD) {
         free(line);
-        fault(asked, "w:InternalError", 2147942606u, "The filename or extension is too long.");
+        send_fault(
+            message, "w:InternalError", 2147942606u, "The filename or extension is too long.");
         return;
     }
     if (count >= COMMANDS_MAX) {
         free(line);
-        fault(
-            asked, "w:QuotaLimit", 2150859174u,
+        send_fault(
+            message, "w:QuotaLimit", 2150859174u,
             "The maximum number of concurrent operations for this user has been exceeded.");
         return;
     }
     command = calloc(1, sizeof *command);
     command->shell = shell;
-    new_id(command->id);
+    make_uuid(command->id);
     DL_APPEND(shell->commands, command);
-    command->process = process_start(asked->host, line, asked->login, on_news, command);
+    command->process =
+        process_start(message->host, line, message->login, on_process_event, command);
     free(line);
-    out = begin(asked, R "/CommandResponse");
+    out = begin_response(message, R "/CommandResponse");
     evbuffer_add_printf(
         out, "<rsp:CommandResponse><rsp:CommandId>%s</rsp:CommandId></rsp:CommandResponse>",
         command->id);
-    finish(asked, out);
+    finish_response(message, out);
 }
 
-static void on_send(struct asked *asked, struct command *command)
+static void on_send(struct message *message, struct command *command)
 {
-    char *data = value(asked, "//r:Send/r:Stream"), end[8];
+    char *data = xpath_string(message, "//r:Send/r:Stream"), end[8];
     size_t len = strlen(data);
     unsigned char *bytes = malloc(len + 1);
     int used = 0, got = 0;
@@ -394,17 +401,17 @@ static void on_send(struct asked *asked, struct command *command)
     struct evbuffer *out;
     long long code;
 
-    take(asked, "//r:Send/r:Stream/@End", end, sizeof end);
+    copy_xpath(message, "//r:Send/r:Stream/@End", end, sizeof end);
     EVP_DecodeInit(decoder);
     EVP_DecodeUpdate(decoder, bytes, &used, (unsigned char *)data, (int)len);
     EVP_DecodeFinal(decoder, bytes + used, &got);
     EVP_ENCODE_CTX_free(decoder);
     if (process_ended(command->process, &code)) {
-        fault(asked, "w:InternalError", 232, "The pipe is being closed.");
+        send_fault(message, "w:InternalError", 232, "The pipe is being closed.");
     } else {
-        out = begin(asked, R "/SendResponse");
+        out = begin_response(message, R "/SendResponse");
         evbuffer_add_printf(out, "<rsp:SendResponse/>");
-        finish(asked, out);
+        finish_response(message, out);
         process_input(
             command->process, (char *)bytes, (size_t)used + (size_t)got,
             strcasecmp(end, "true") == 0);
@@ -421,7 +428,7 @@ static void add_stream(struct evbuffer *out, struct command *command, int stream
     size_t len;
     char *text;
 
-    while ((text = process_take(command->process, stream, max, &len)) != NULL) {
+    while ((text = process_read_output(command->process, stream, max, &len)) != NULL) {
         unsigned char *coded = malloc(len * 2 + 16);
 
         EVP_EncodeBlock(coded, (unsigned char *)text, (int)len);
@@ -439,10 +446,10 @@ static void add_stream(struct evbuffer *out, struct command *command, int stream
 static void answer_receive(struct receive *receive)
 {
     struct command *command = receive->command;
-    struct asked *asked = receive->asked;
-    struct evbuffer *out = begin(asked, R "/ReceiveResponse");
+    struct message *message = receive->message;
+    struct evbuffer *out = begin_response(message, R "/ReceiveResponse");
     char text[16];
-    size_t max = wsman_misbehaves(asked->host, "tiny", text, sizeof text) ? 3 : PIECE_MAX;
+    size_t max = wsman_has_fault(message->host, "tiny", text, sizeof text) ? 3 : PIECE_MAX;
     long long code;
     bool ended = process_ended(command->process, &code);
 
@@ -464,121 +471,121 @@ static void answer_receive(struct receive *receive)
             command->id);
     }
     evbuffer_add_printf(out, "</rsp:ReceiveResponse>");
-    finish(asked, out);
+    finish_response(message, out);
 }
 
-static void on_late(evutil_socket_t fd, short what, void *arg)
+static void on_receive_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct receive *receive = arg;
-    struct asked *asked = receive->asked;
+    struct message *message = receive->message;
 
     (void)fd;
     (void)what;
     receive_free(receive);
-    fault(
-        asked, "w:TimedOut", 2150858793u,
+    send_fault(
+        message, "w:TimedOut", 2150858793u,
         "The WS-Management service cannot complete the operation within the time specified in "
         "OperationTimeout.");
 }
 
-/* The client has gone. */
-static void on_gone(struct evhttp_connection *connection, void *arg)
+/* Drops the login and the pending Receive of a closed connection. */
+static void on_connection_closed(struct evhttp_connection *connection, void *arg)
 {
     struct host *host = arg;
     struct shell *shell;
     struct command *command;
 
-    negotiate_gone(connection);
+    negotiate_forget_login(connection);
     DL_FOREACH(host->shells, shell)
     {
         DL_FOREACH(shell->commands, command)
         {
             if (command->receive != NULL &&
-                evhttp_request_get_connection(command->receive->asked->request) == connection) {
-                asked_free(command->receive->asked);
+                evhttp_request_get_connection(command->receive->message->request) == connection) {
+                message_free(command->receive->message);
                 receive_free(command->receive);
             }
         }
     }
 }
 
-static void on_receive(struct asked *asked, struct command *command)
+static void on_receive(struct message *message, struct command *command)
 {
     struct receive *receive = calloc(1, sizeof *receive);
     long long code;
     struct timeval wait = {
-        (time_t)asked->timeout_s,
-        (suseconds_t)((asked->timeout_s - (double)(time_t)asked->timeout_s) * 1e6)};
+        (time_t)message->timeout_s,
+        (suseconds_t)((message->timeout_s - (double)(time_t)message->timeout_s) * 1e6)};
 
-    receive->asked = asked;
+    receive->message = message;
     receive->command = command;
-    receive->timer = event_new(asked->host->lab->base, -1, 0, on_late, receive);
+    receive->timer = event_new(message->host->lab->base, -1, 0, on_receive_timeout, receive);
     command->receive = receive;
     if (process_has_output(command->process) || process_ended(command->process, &code)) {
         answer_receive(receive);
         return;
     }
     evhttp_connection_set_closecb(
-        evhttp_request_get_connection(asked->request), on_gone, asked->host);
+        evhttp_request_get_connection(message->request), on_connection_closed, message->host);
     event_add(receive->timer, &wait);
 }
 
-/* ---- All ------------------------------------------------------------------------------------- */
+/* ---- Dispatch -------------------------------------------------------------------------------- */
 
-static void on_signal(struct asked *asked, struct command *command)
+static void on_signal(struct message *message, struct command *command)
 {
-    struct evbuffer *out = begin(asked, R "/SignalResponse");
+    struct evbuffer *out = begin_response(message, R "/SignalResponse");
 
     evbuffer_add_printf(out, "<rsp:SignalResponse/>");
-    finish(asked, out);
+    finish_response(message, out);
     command_free(command);
 }
 
-static void on_delete(struct asked *asked, struct shell *shell)
+static void on_delete(struct message *message, struct shell *shell)
 {
     shell_free(shell);
-    finish(asked, begin(asked, XFER "DeleteResponse"));
+    finish_response(message, begin_response(message, XFER "DeleteResponse"));
 }
 
-static void in_shell(struct asked *asked)
+static void dispatch_in_shell(struct message *message)
 {
-    struct shell *shell = find_shell(asked);
+    struct shell *shell = find_shell(message);
     struct command *command;
     char text[16];
 
-    if (shell != NULL && wsman_misbehaves(asked->host, "forgets_shells", text, sizeof text)) {
+    if (shell != NULL && wsman_has_fault(message->host, "forgets_shells", text, sizeof text)) {
         shell_free(shell);
         shell = NULL;
     }
     if (shell == NULL) {
-        fault(
-            asked, "w:InvalidSelectors", 2150858843u,
+        send_fault(
+            message, "w:InvalidSelectors", 2150858843u,
             "The request for the Windows Remote Shell failed because the shell was not found.");
         return;
     }
-    if (strcmp(asked->action, XFER "Delete") == 0) {
-        on_delete(asked, shell);
+    if (strcmp(message->action, XFER "Delete") == 0) {
+        on_delete(message, shell);
         return;
     }
-    if (strcmp(asked->action, R "/Command") == 0) {
-        on_command(asked, shell);
+    if (strcmp(message->action, R "/Command") == 0) {
+        on_command(message, shell);
         return;
     }
-    command = find_command(shell, asked->command);
+    command = find_command(shell, message->command);
     if (command == NULL) {
-        fault(asked, "w:InvalidParameter", 2150858843u, "The command was not found.");
-    } else if (strcmp(asked->action, R "/Send") == 0) {
-        on_send(asked, command);
-    } else if (strcmp(asked->action, R "/Receive") == 0) {
-        on_receive(asked, command);
-    } else if (strcmp(asked->action, R "/Signal") == 0) {
-        on_signal(asked, command);
+        send_fault(message, "w:InvalidParameter", 2150858843u, "The command was not found.");
+    } else if (strcmp(message->action, R "/Send") == 0) {
+        on_send(message, command);
+    } else if (strcmp(message->action, R "/Receive") == 0) {
+        on_receive(message, command);
+    } else if (strcmp(message->action, R "/Signal") == 0) {
+        on_signal(message, command);
     } else {
-        fault(asked, "a:ActionNotSupported", 2150858778u, "The action is not supported.");
+        send_fault(message, "a:ActionNotSupported", 2150858778u, "The action is not supported.");
     }
 }
 
-void wsman_lose_all(struct host *host)
+void wsman_close_all(struct host *host)
 {
     struct command *command;
 
@@ -587,11 +594,11 @@ void wsman_lose_all(struct host *host)
         {
             if (command->receive != NULL) {
                 struct evhttp_connection *connection =
-                    evhttp_request_get_connection(command->receive->asked->request);
+                    evhttp_request_get_connection(command->receive->message->request);
 
-                asked_free(command->receive->asked);
+                message_free(command->receive->message);
                 receive_free(command->receive);
-                negotiate_gone(connection);
+                negotiate_forget_login(connection);
                 evhttp_connection_set_closecb(connection, NULL, NULL);
                 evhttp_connection_free(connection);
             }
@@ -600,8 +607,9 @@ void wsman_lose_all(struct host *host)
     }
 }
 
-/* Basic is on over https only; Enable-PSRemoting leaves it off. */
-static const char *login_of(struct host *host, struct evhttp_request *request, bool tls)
+/* Returns the kind of login, or NULL if it is refused. Basic is accepted only over https;
+ * Enable-PSRemoting leaves it off. */
+static const char *authenticate(struct host *host, struct evhttp_request *request, bool tls)
 {
     const char *header =
         evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
@@ -613,14 +621,15 @@ static const char *login_of(struct host *host, struct evhttp_request *request, b
         return "Basic";
     }
     if (header != NULL && strncmp(header, "Basic ", 6) == 0) {
-        lab_tell(host, "refused", "Basic");
+        lab_notify(host, "refused", "Basic");
     }
-    evhttp_connection_set_closecb(evhttp_request_get_connection(request), on_gone, host);
+    evhttp_connection_set_closecb(
+        evhttp_request_get_connection(request), on_connection_closed, host);
     return negotiate_login(host, request);
 }
 
-/* Only a member of a domain offers Kerberos; here that is one with a keytab. */
-static void refuse(struct host *host, struct evhttp_request *request, bool tls)
+/* Sends a 401. Only a domain member offers Kerberos; here that is a host with a keytab. */
+static void send_unauthorized(struct host *host, struct evhttp_request *request, bool tls)
 {
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
     char text[64];
@@ -629,14 +638,14 @@ static void refuse(struct host *host, struct evhttp_request *request, bool tls)
         evhttp_add_header(headers, "Connection", "close"); /* as http.sys does without a token */
         evhttp_add_header(headers, "WWW-Authenticate", "Negotiate");
         if (getenv("KRB5_KTNAME") != NULL &&
-            !wsman_misbehaves(host, "only_negotiate", text, sizeof text)) {
+            !wsman_has_fault(host, "only_negotiate", text, sizeof text)) {
             evhttp_add_header(headers, "WWW-Authenticate", "Kerberos");
         }
         if (tls) {
             evhttp_add_header(headers, "WWW-Authenticate", "Basic realm=\"WSMAN\"");
         }
     }
-    if (wsman_misbehaves(host, "skewed", text, sizeof text)) {
+    if (wsman_has_fault(host, "skewed", text, sizeof text)) {
         time_t then = time(NULL) + atoi(text);
 
         evutil_date_rfc1123(text, sizeof text, gmtime(&then));
@@ -645,20 +654,21 @@ static void refuse(struct host *host, struct evhttp_request *request, bool tls)
     evhttp_send_reply(request, 401, "Unauthorized", NULL);
 }
 
-/* True: something else than the host has answered, or nothing. */
-static bool is_in_trouble(struct host *host, struct evhttp_request *request)
+/* Applies a transport fault: drops the connection or sends a proxy's response. Returns true if it
+ * did. */
+static bool apply_transport_fault(struct host *host, struct evhttp_request *request)
 {
     struct evbuffer *page;
     char text[64];
 
-    if (wsman_misbehaves(host, "down", text, sizeof text)) {
+    if (wsman_has_fault(host, "down", text, sizeof text)) {
         struct evhttp_connection *connection = evhttp_request_get_connection(request);
 
-        wsman_lose_all(host);
+        wsman_close_all(host);
         evhttp_connection_free(connection);
-    } else if (wsman_misbehaves(host, "status", text, sizeof text)) {
+    } else if (wsman_has_fault(host, "status", text, sizeof text)) {
         evhttp_send_reply(request, atoi(text), "Trouble", NULL);
-    } else if (wsman_misbehaves(host, "page", text, sizeof text)) {
+    } else if (wsman_has_fault(host, "page", text, sizeof text)) {
         page = evbuffer_new();
         evbuffer_add_printf(
             page, "<!DOCTYPE html><HTML><body><h1>Access blocked</h1></body></HTML>");
@@ -676,19 +686,19 @@ void wsman_request(struct evhttp_request *request, void *arg)
     bool tls = bufferevent_openssl_get_ssl(evhttp_connection_get_bufferevent(
                    evhttp_request_get_connection(request))) != NULL;
     const char *login;
-    struct asked *asked;
+    struct message *message;
     char text[64];
 
-    if (is_in_trouble(host, request)) {
+    if (apply_transport_fault(host, request)) {
         return;
     }
-    if (wsman_misbehaves(host, "forgets_logins", text, sizeof text)) {
-        negotiate_gone(evhttp_request_get_connection(request));
+    if (wsman_has_fault(host, "forgets_logins", text, sizeof text)) {
+        negotiate_forget_login(evhttp_request_get_connection(request));
     }
-    login =
-        wsman_misbehaves(host, "denied", text, sizeof text) ? NULL : login_of(host, request, tls);
+    login = wsman_has_fault(host, "denied", text, sizeof text) ? NULL
+                                                               : authenticate(host, request, tls);
     if (login == NULL) {
-        refuse(host, request, tls);
+        send_unauthorized(host, request, tls);
         return;
     }
     if (evbuffer_get_length(evhttp_request_get_input_buffer(request)) == 0) {
@@ -696,24 +706,27 @@ void wsman_request(struct evhttp_request *request, void *arg)
         return;
     }
     if (!negotiate_unseal(request) && !tls) { /* AllowUnencrypted is false */
-        lab_tell(host, "refused", "in clear");
+        lab_notify(host, "refused", "in clear");
         evhttp_send_reply(request, 500, "", NULL);
         return;
     }
-    asked = asked_read(host, request);
-    if (asked == NULL) {
+    message = message_parse(host, request);
+    if (message == NULL) {
         evhttp_send_reply(request, 400, "Bad Request", NULL);
         return;
     }
-    asked->login = login;
-    if (asked->message_id[0] == '\0' || strcmp(asked->resource, CMD) != 0 || asked->to[0] == '\0') {
-        fault(asked, "w:InvalidResourceURI", 2150858778u, "The request is not as it must be.");
-    } else if (wsman_misbehaves(host, "fault", text, sizeof text)) {
-        fault(asked, "w:InternalError", (unsigned)strtoul(text, NULL, 10), "It is told to fail.");
-    } else if (strcmp(asked->action, XFER "Create") == 0) {
-        on_create(asked);
+    message->login = login;
+    if (message->message_id[0] == '\0' || strcmp(message->resource, CMD) != 0 ||
+        message->to[0] == '\0') {
+        send_fault(
+            message, "w:InvalidResourceURI", 2150858778u, "The request is not as it must be.");
+    } else if (wsman_has_fault(host, "fault", text, sizeof text)) {
+        send_fault(
+            message, "w:InternalError", (unsigned)strtoul(text, NULL, 10), "It is told to fail.");
+    } else if (strcmp(message->action, XFER "Create") == 0) {
+        on_create(message);
     } else {
-        in_shell(asked);
+        dispatch_in_shell(message);
     }
 }
 

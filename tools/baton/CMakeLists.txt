@@ -1,4 +1,4 @@
-# cli/ is what baton and baton-migrate share.
+# cli/ has the code that baton and baton-migrate share.
 file(GLOB sources CONFIGURE_DEPENDS cli/*.c)
 list(FILTER sources EXCLUDE REGEX "/main\\.c$")
 add_library(baton_cli STATIC ${sources})
@@ -7,7 +7,6 @@ target_link_libraries(baton_cli PUBLIC baton_check)
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS operate/*.c verify/*.c install/*.c)
 add_library(baton_commands STATIC ${sources})
 target_link_libraries(baton_commands PUBLIC baton_cli PkgConfig::SMARTCOLS)
-target_compile_definitions(baton_commands PRIVATE BATON_LUA_DIRECTORY="${CMAKE_INSTALL_FULL_DATADIR}/baton/lua")
 embed(install/new_ssh.c BATON_NEW_SERVER_SH install/new_server.sh)
 embed(install/new_ssh.c BATON_NEW_ASKPASS_SH install/new_askpass.sh)
 embed(install/new_winrm.c BATON_NEW_SERVER_PS1 install/new_server.ps1)
@@ -20,6 +19,6 @@ target_compile_definitions(baton PRIVATE BATON_BIN_DIRECTORY="${CMAKE_INSTALL_FU
 target_link_libraries(baton PRIVATE baton_commands)
 install(TARGETS baton RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
-# baton looks for baton-migrate in its own folder, also before it is installed.
+# baton runs the baton-migrate in its own directory, so the build tree needs a link.
 add_dependencies(baton baton-migrate)
 file(CREATE_LINK ../migrate/baton-migrate ${CMAKE_CURRENT_BINARY_DIR}/baton-migrate SYMBOLIC)

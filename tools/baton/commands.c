@@ -1,48 +1,47 @@
-/* The commands of baton. */
+/* The table of baton's commands, with their arguments and help texts. */
 #include "baton/cli/migrate_commands.h"
 
 const char commands_program[] = "baton";
 const struct command commands[] = {
     {"status", "[GROUP]", 0, 1, command_status,
-     "show each group's active node, nodes and moves, and why it stays", NULL,
+     "show each group's active node, node states and running moves", NULL,
      "  baton status\n"
      "  baton status mail --watch\n"
      "  baton status --json | jq -r '.groups[] | [.name, .active_node] | @tsv'\n"},
-    {"why", "[GROUP]", 1, 1, command_why, "what blocks a failover or failback now", NULL,
+    {"why", "[GROUP]", 1, 1, command_why, "show what blocks a failover or failback now", NULL,
      "  baton why mail\n"},
     {"failover", "[GROUP] [--to NODE] [--wait] [--force --reason TEXT]", 1, 1, command_failover,
      "move the service to another node", NULL,
      "  baton failover mail --wait\n"
      "  baton failover mail --to server02 --reason \"kernel update on server01\"\n"},
     {"failback", "[GROUP]", 1, 1, command_failback,
-     "move the service back to the preferred node that is healthy", NULL,
-     "  baton failback mail --wait\n"},
+     "move the service back to the healthy preferred node", NULL, "  baton failback mail --wait\n"},
     {"drill", "[GROUP] [--at TIME | --cancel | --wait] [--fence [--yes]] [--reason TEXT]", 1, 1,
      command_drill, "move the service to the standby and back, and measure the outage",
-     "A planned move there and back, so that the standby is known to work. Meanwhile\n"
-     "batond connects to the floating address as a client would, 40 times a second,\n"
-     "and reports how long it had no answer. Refused if a move would be refused, or\n"
-     "if a check of `baton preflight` fails.\n"
+     "During a drill, batond connects to the floating address like a client, 40 times\n"
+     "a second. A drill is refused if a move would be refused, or if a check of\n"
+     "`baton preflight` fails.\n"
      "With --fence the first move is made by the fence, which resets the active node\n"
      "or switches it off. The drill passes only if that node has booted again.\n",
      "  baton drill mail --wait\n"
      "  baton drill mail --fence --wait\n"
      "  baton drill mail --at 03:00 --reason \"quarterly\"\n"
      "  baton drill mail --cancel\n"},
-    {"pause", "[GROUP]", 1, 1, command_pause, "make no move until resumed; go on observing", NULL,
+    {"pause", "[GROUP]", 1, 1, command_pause,
+     "suspend all moves until `baton resume`; monitoring continues", NULL,
      "  baton pause mail --reason \"storage maintenance until 6:00\"\n"},
-    {"resume", "[GROUP]", 1, 1, command_resume, "end a pause, and clear a hold", NULL,
+    {"resume", "[GROUP]", 1, 1, command_resume, "end a pause, and unblock the group", NULL,
      "  baton resume mail\n"},
     {"confirm-stopped", "[GROUP] NODE --reason TEXT", 2, 2, command_confirm_stopped,
-     "confirm that a node is off and does not serve",
-     "Be sure of it: if the node does serve, two will. The reason is recorded.\n"
-     "With a Baton on every node it writes off a server that is gone for good.\n",
+     "confirm that a node is off or no longer runs the service",
+     "Be certain: if the node still runs the service, the result is a split brain.\n"
+     "The reason is recorded. In peer mode, use it for a server that is lost for good.\n",
      "  baton confirm-stopped mail server01 --reason \"switched off at the PDU, 3:12\"\n"},
     {"maintenance", "[GROUP] NODE --reason TEXT [--until TIME] | [GROUP] NODE --end", 2, 2,
-     command_maintenance, "take one server out while you work on it",
-     "The server is then no target, and Baton starts and repairs nothing there.\n"
-     "If it serves, the service moves away first: maintenance begins when another\n"
-     "server serves. If none takes over, maintenance does not begin.\n",
+     command_maintenance, "take one server out of service while you work on it",
+     "Baton then moves nothing to the server, and starts and repairs nothing on it.\n"
+     "If it is the active node, the service moves away first: maintenance begins once\n"
+     "another server has taken over. If none takes over, maintenance does not begin.\n",
      "  baton maintenance mail server01 --reason \"new disks\"\n"
      "  baton maintenance mail server01 --reason \"kernel update\" --until 2h\n"
      "  baton maintenance mail server01 --end\n"},
@@ -52,17 +51,17 @@ const struct command commands[] = {
      "also do it by themselves, every few seconds.\n",
      "  baton announce mail\n"},
     {"alert", "[GROUP] down|clear", 2, 2, command_alert,
-     "pass on an alarm of your monitoring system, or its all-clear",
+     "report an alarm from your monitoring system, or clear it",
      "For a monitoring system that runs programs. The policy decides what an alarm\n"
      "may cause: by default nothing; see \"alerts\" in baton-policy(7). An alarm is not\n"
-     "an operator's order. Exits with 1 if the group is paused, is on hold or has\n"
+     "an operator's command. Exits with 1 if the group is paused, is blocked or has\n"
      "moved too often.\n",
      "  baton alert mail down --node server01 --reason \"port 25 does not answer\"\n"
      "  baton alert mail clear --node server01\n"},
-    {"history", "[GROUP]", 0, 1, command_history, "what happened, from the journal", NULL,
+    {"history", "[GROUP]", 0, 1, command_history, "show past events from the journal", NULL,
      "  baton history mail --since 2h\n"
      "  baton history mail --node server01 --search refused\n"
-     "  baton history --kind failover,hold --since 30d --format csv > moves.csv\n"
+     "  baton history --kind failover,blocked --since 30d --format csv > moves.csv\n"
      "  baton history --journal /var/lib/baton/journal.db --limit 20\n"},
     {"fsm", "[--decisions | --format text|dot|svg]", 0, 0, command_fsm,
      "print the state machine of a node; needs no batond", NULL,
@@ -74,15 +73,15 @@ const struct command commands[] = {
      "  baton policy check mail.lua\n"
      "  baton policy check postfix-floating-ip.lua --set standby=cold\n"
      "  baton policy check mail.lua --config /etc/baton/baton.xml\n"},
-    {"simulate", "CONFIG SCENARIO…", 2, ARGS_WORDS_MAX, command_simulate,
-     "play scenarios in virtual time, and check what they expect",
+    {"simulate", "CONFIG SCENARIO…", 2, ARGS_COUNT_MAX, command_simulate,
+     "run scenarios in virtual time, and check their expectations",
      "Needs no batond. Exits with 1 at the first expectation that fails.\n",
      "  baton simulate /etc/baton/baton.xml lunch.lua\n"
      "  baton simulate /etc/baton/baton.xml scenarios/*.lua --junit report.xml\n"
      "  baton simulate /etc/baton/baton.xml lunch.lua --html lunch.html\n"},
     {"explore", "CONFIG", 1, 1, command_explore,
-     "find the shortest run of faults that a policy does not survive",
-     "Needs no batond. Exits with 1 if it finds such faults.\n",
+     "find the shortest fault sequence that breaks a policy",
+     "Needs no batond. Exits with 1 if it finds faults that break the policy.\n",
      "  baton explore /etc/baton/baton.xml\n"
      "  baton explore /etc/baton/baton.xml --faults 1 --seeds 100000 --jobs 8\n"},
     {"preflight", "[GROUP]", 0, 1, command_preflight,
@@ -94,15 +93,15 @@ const struct command commands[] = {
      "  baton preflight mail\n"
      "  baton preflight --json | jq '.groups[].checks[] | select(.outcome != \"ok\")'\n"},
     {"restrict", "FILE [GROUP]", 1, 2, command_restrict,
-     "write a forced command that limits the ssh key to Baton's requests",
+     "write a forced command that restricts Baton's ssh key",
      "Collects every request that the policies make on Linux nodes, and writes a\n"
-     "script that carries out only those. Nothing is stopped or started. See\n"
+     "script that allows only those. Nothing is stopped or started. See\n"
      "baton-security(7).\n",
      "  baton restrict baton-only\n"},
     {"support", "FILE [GROUP]", 1, 2, command_support,
      "write a report about Windows servers, without names or secrets",
-     "Makes the checks of `baton preflight`, and writes the versions, each question\n"
-     "to a Windows server and its answer into FILE. Secrets and the contents of files\n"
+     "Runs the checks of `baton preflight`, and writes the versions, each request to\n"
+     "a Windows server and its response into FILE. Secrets and the contents of files\n"
      "are left out, names and addresses are replaced. Nothing is sent anywhere.\n",
      "  baton support report.txt\n"},
     {"cluster", "[GROUP]", 0, 1, command_cluster,
@@ -112,19 +111,19 @@ const struct command commands[] = {
      "  baton cluster mail\n"
      "  baton cluster --json | jq -r '.groups[].servers[] | [.name, .role] | @tsv'\n"},
     {"hooks test", "EVENT [NODE]", 1, 2, command_hooks_test,
-     "run the hooks of an event with a sample, as batond would",
+     "run the hooks of an event with sample data, as batond would",
      "Prints each hook's exit code, time and output. Exits with 1 if one fails or\n"
      "there is none. Hooks get BATON_TEST=yes, and the shipped hooks then change\n"
      "nothing. Your own programs are run as they are.\n"
-     "Hooks that prove something, such as a fence, are run only with --really.\n",
+     "Hooks whose result Baton relies on, such as a fence, run only with --really.\n",
      "  baton hooks test blocked\n"
      "  baton hooks test fence server02 --really\n"},
-    {"hooks", "", 0, 0, command_hooks, "list the events, and the hooks that run at each",
+    {"hooks", "", 0, 0, command_hooks, "list the events, and the hooks that run for each",
      "Needs no batond. Exits with 1 if a hook would not be run.\n",
      "  baton hooks\n"
      "  baton hooks --json | jq -r '.events[] | select(.hooks != []) | .event'\n"},
     {"check", "[GROUP]", 0, 1, command_check,
-     "one line for monitoring: is it served, and would a move work?",
+     "print service state and failover readiness for monitoring",
      "Exits like a Nagios plugin: 0 ok, 1 warning, 2 critical, 3 unknown. With\n"
      "--format prtg always with 0, as the state is in the JSON.\n",
      "  baton check\n"
@@ -132,38 +131,38 @@ const struct command commands[] = {
     {"metrics", "", 0, 0, command_metrics, "print all metrics in Prometheus' text format", NULL,
      "  baton metrics | promtool check metrics\n"
      "  baton metrics | sponge /var/lib/prometheus/node-exporter/baton.prom\n"},
-    {"new", "[GROUP]", 0, 1, command_new,
-     "guard a service on Linux or Windows: ask, set up, check and start",
-     "Run it as root on the machine for batond. It asks what no option answers, and\n"
-     "changes nothing until you accept its plan. The guides: man baton-any-service\n"
-     "and man baton-smartermail\n",
+    {"new", "[GROUP]", 0, 1, command_new_group,
+     "set up failover for a Linux or Windows service, step by step",
+     "Run it as root on the machine that will run batond. It prompts for all that the\n"
+     "options leave open, and changes nothing until you accept its plan. The guides:\n"
+     "man baton-any-service and man baton-smartermail\n",
      "  baton new\n"
      "  baton new redis --servers 10.9.0.1,10.9.0.2 --host-keys \"$one,$two\" \\\n"
      "      --user alice --password-file secret --unit redis-server \\\n"
      "      --address 10.9.0.100 --share /srv/shared --yes\n"
      "  baton new --servers mail01,mail02 --user 'EXAMPLE\\baton'\n"},
-    COMMAND_INIT,
-    COMMAND_MIGRATE,
-    COMMAND_REWRITE,
-    {"certificates", "[NAME=ADDRESS]…", 0, ARGS_WORDS_MAX, command_certificates,
-     "make or renew the certificates of the peers and their etcd",
-     "With names it makes NAME.pem and NAME.key for each server, and a CA if there is\n"
-     "none. Without names it renews all certificates of that CA in the directory, and\n"
-     "keeps their keys. You copy the files to the servers. Needs no batond.\n",
+    COMMAND_INIT(command_run_migrate),
+    COMMAND_MIGRATE(command_run_migrate),
+    COMMAND_REWRITE(command_run_migrate),
+    {"certificates", "[NAME=ADDRESS]…", 0, ARGS_COUNT_MAX, command_certificates,
+     "create or renew the certificates of the peers and of etcd",
+     "With names it creates NAME.pem and NAME.key for each server, and a CA if there\n"
+     "is none. Without names it renews all certificates of that CA in the directory,\n"
+     "and keeps their keys. You copy the files to the servers. Needs no batond.\n",
      "  baton certificates server01=10.0.0.1 server02=10.0.0.2 server03=10.0.0.3\n"
      "  baton certificates\n"},
-    {"token add", "NAME --role observer|operator", 1, 1, command_token_add,
-     "let a person or program use the web page and the API",
-     "Prints the token, this once only: batond keeps only its hash.\n",
+    {"token add", "NAME --role observer|operator", 1, 1, command_api_token_add,
+     "create an access token for the web page and the API",
+     "Prints the token only once: batond stores only its hash.\n",
      "  baton token add alice --role operator --expires 365d\n"
      "  baton token add prometheus --role observer >/etc/prometheus/baton.token\n"},
-    {"token list", "", 0, 0, command_token_list,
-     "who has a token, and where the API and the web page are", NULL, "  baton token list\n"},
-    {"token remove", "NAME", 1, 1, command_token_remove, "revoke a token at once", NULL,
+    {"token list", "", 0, 0, command_api_token_list,
+     "list the tokens, and show the URL of the API and the web page", NULL, "  baton token list\n"},
+    {"token remove", "NAME", 1, 1, command_api_token_remove, "revoke a token at once", NULL,
      "  baton token remove alice\n"},
     {"version", "", 0, 0, command_version, "print the version of baton, and of batond if it runs",
      NULL, "  baton version\n"},
     {"reload", "", 0, 0, command_reload,
-     "load configuration and policies again; an error changes nothing", NULL, "  baton reload\n"},
+     "reload the configuration and policies; an error changes nothing", NULL, "  baton reload\n"},
 };
 const size_t n_commands = sizeof commands / sizeof commands[0];

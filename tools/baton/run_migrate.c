@@ -1,4 +1,4 @@
-/* baton init, migrate and rewrite: the program baton-migrate runs them. */
+/* Implements baton init, migrate and rewrite by executing the separate program baton-migrate. */
 #include "baton/cli/baton.h"
 
 #include <errno.h>
@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Replaces this process. Only the program in the same folder is sure to have the same version. */
-static int run_migrate(const struct args *args)
+/* Executes the baton-migrate in baton's own directory, which is sure to have the same version. */
+int command_run_migrate(const struct args *args)
 {
     char self[PATH_MAX] = "", path[PATH_MAX + 16] = BATON_BIN_DIRECTORY "/baton-migrate";
 
@@ -19,19 +19,4 @@ static int run_migrate(const struct args *args)
     return print_error(
         args, BATON_NO, "io", "can't run %s: %s. Install it in the same folder as baton", path,
         strerror(errno));
-}
-
-int command_init(const struct args *args)
-{
-    return run_migrate(args);
-}
-
-int command_migrate(const struct args *args)
-{
-    return run_migrate(args);
-}
-
-int command_rewrite(const struct args *args)
-{
-    return run_migrate(args);
 }

@@ -1,12 +1,12 @@
 # shellcheck shell=bash
-# Completion of baton(1) for bash. What may come next says baton itself.
+# Completion of baton(1) for bash. The candidates come from `baton complete`.
 
 _baton() {
     local line
     COMPREPLY=()
     while IFS= read -r line; do
         case $line in
-        :files) compopt -o default ;; # readline's own, where nothing else fits
+        :files) compopt -o default ;; # fall back to readline's file name completion
         :directories) compopt -o dirnames ;;
         *) COMPREPLY+=("${line%%$'\t'*}") ;;
         esac

@@ -1,6 +1,7 @@
-/* The commands of baton-migrate. Its main function and its options are those of baton. */
+/* The command table of baton-migrate, which shares its main function and options with baton. */
 #include "baton/cli/migrate_commands.h"
 
 const char commands_program[] = "baton-migrate";
-const struct command commands[] = {COMMAND_INIT, COMMAND_MIGRATE, COMMAND_REWRITE};
+const struct command commands[] = {
+    COMMAND_INIT(command_init), COMMAND_MIGRATE(command_migrate), COMMAND_REWRITE(command_rewrite)};
 const size_t n_commands = sizeof commands / sizeof commands[0];

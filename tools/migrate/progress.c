@@ -5,23 +5,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RATE_KEPT_MS  2300 /* what was before weighs as much as so long a time */
-#define RATE_EVERY_MS 1000 /* so long a time is measured at once */
-#define STALLED_MS    5000 /* nothing heard for so long: say so */
-#define BAR_MAX       30
-#define BAR_MIN       8
+#define RATE_WEIGHT_MS 2300 /* smoothing time constant of the average copy rate */
+#define RATE_EVERY_MS  1000 /* minimum interval between rate samples */
+#define STALLED_MS     5000 /* report a stall after this long without output */
+#define BAR_MAX        30
+#define BAR_MIN        8
 
 void progress_init(struct progress *progress, const char *tool, int64_t now_ms)
 {
     *progress = (struct progress){
         .robocopy = strcmp(tool, "robocopy") == 0, .percent = -1, .file_part = -1};
-    progress->began_ms = progress->heard_ms = now_ms;
+    progress->began_ms = progress->sample_ms = now_ms;
 }
 
-/* ---- Reading ----------------------------------------------------------------------------- */
-
-/* A number, perhaps with a sign between its thousands. `*at` goes behind it; -1: none. */
-static int64_t number(const char **at)
+/* Parses a number with optional thousands separators, and advances `*at`. Returns -1 if none. */
+static int64_t parse_number_with_separators(const char **at)
 {
     const char *c = *at;
     int64_t value = -1;
@@ -38,15 +36,15 @@ static int64_t number(const char **at)
     return value;
 }
 
-static void read_rsync(struct progress *progress, const char *line)
+static void parse_rsync_line(struct progress *progress, const char *line)
 {
     const char *at = line, *sent = strstr(line, "(xfr#");
-    int64_t bytes = number(&at), percent = number(&at);
+    int64_t bytes = parse_number_with_separators(&at), percent = parse_number_with_separators(&at);
 
     if (bytes < 0 || percent < 0 || percent > 100 || *at != '%') {
         return;
     }
-    if (bytes < progress->bytes - progress->bytes_before) { /* another one has begun */
+    if (bytes < progress->bytes - progress->bytes_before) { /* a new rsync run has started */
         progress->bytes_before = progress->bytes;
         progress->files_before = progress->files;
     }
@@ -58,8 +56,8 @@ static void read_rsync(struct progress *progress, const char *line)
     }
 }
 
-/* What was under way is there: robocopy has gone on to the next. */
-static void next_file(struct progress *progress, int64_t bytes)
+/* Counts the current file as copied, because robocopy has started the next one. */
+static void begin_next_robocopy_file(struct progress *progress, int64_t bytes)
 {
     progress->bytes += progress->file_bytes;
     progress->files += progress->file_part < 0 ? 0 : 1;
@@ -67,7 +65,7 @@ static void next_file(struct progress *progress, int64_t bytes)
     progress->file_part = 0;
 }
 
-static void read_robocopy(struct progress *progress, const char *line)
+static void parse_robocopy_line(struct progress *progress, const char *line)
 {
     const char *at = line;
     char *end;
@@ -76,7 +74,7 @@ static void read_robocopy(struct progress *progress, const char *line)
     int64_t bytes;
 
     if (strncmp(line, "total ", 6) == 0) {
-        strtoll(line + 6, &end, 10); /* files */
+        strtoll(line + 6, &end, 10); /* skip the number of files */
         progress->bytes_total = strtoll(end, NULL, 10);
         return;
     }
@@ -86,71 +84,70 @@ static void read_robocopy(struct progress *progress, const char *line)
     part = strtod(at, &end);
     is_part = end != at && *end == '%';
     at = is_part ? end + 1 : at;
-    bytes = number(&at);
+    bytes = parse_number_with_separators(&at);
     if (bytes >= 0 && (*at == ' ' || *at == '\t')) {
-        next_file(progress, bytes); /* several threads name a file behind its 100 % */
+        begin_next_robocopy_file(progress, bytes); /* robocopy /MT prints a file after its "100%" */
     }
     if (is_part) {
         progress->file_part = part / 100;
     }
 }
 
-static int64_t bytes_now(const struct progress *progress)
+static int64_t count_copied_bytes(const struct progress *progress)
 {
     double part = progress->file_part > 0 ? progress->file_part : 0;
 
     return progress->bytes + (int64_t)((double)progress->file_bytes * part);
 }
 
-static void measure(struct progress *progress, int64_t now_ms)
+static void update_copy_rate(struct progress *progress, int64_t now_ms)
 {
-    int64_t span_ms = now_ms - progress->heard_ms, bytes = bytes_now(progress);
-    double rate, weight = (double)span_ms / (double)(span_ms + RATE_KEPT_MS);
+    int64_t span_ms = now_ms - progress->sample_ms, bytes = count_copied_bytes(progress);
+    double rate, weight = (double)span_ms / (double)(span_ms + RATE_WEIGHT_MS);
 
     if (span_ms < RATE_EVERY_MS) {
         return;
     }
-    if (bytes >= progress->heard_bytes) {
-        rate = (double)(bytes - progress->heard_bytes) * 1000 / (double)span_ms;
+    if (bytes >= progress->sample_bytes) {
+        rate = (double)(bytes - progress->sample_bytes) * 1000 / (double)span_ms;
         progress->rate = progress->rate > 0 ? progress->rate * (1 - weight) + rate * weight : rate;
     }
-    progress->heard_ms = now_ms;
-    progress->heard_bytes = bytes;
+    progress->sample_ms = now_ms;
+    progress->sample_bytes = bytes;
 }
 
-static void read_line(struct progress *progress)
+static void parse_progress_line(struct progress *progress)
 {
     progress->line[progress->used] = '\0';
     progress->used = 0;
     if (!progress->robocopy) {
-        read_rsync(progress, progress->line);
+        parse_rsync_line(progress, progress->line);
         return;
     }
-    read_robocopy(progress, progress->line);
+    parse_robocopy_line(progress, progress->line);
     if (progress->bytes_total > 0) {
-        int64_t percent = bytes_now(progress) * 100 / progress->bytes_total;
+        int64_t percent = count_copied_bytes(progress) * 100 / progress->bytes_total;
 
         progress->percent = percent > 100 ? 100 : (int)percent;
     }
 }
 
-void progress_feed(struct progress *progress, const char *out, size_t len, int64_t now_ms)
+void progress_parse_copy_output(
+    struct progress *progress, const char *out, size_t len, int64_t now_ms)
 {
     size_t i;
 
     for (i = 0; i < len; i++) {
         if (out[i] == '\r' || out[i] == '\n') {
-            read_line(progress);
+            parse_progress_line(progress);
         } else if (progress->used + 1 < sizeof progress->line) {
             progress->line[progress->used++] = out[i];
         }
     }
-    measure(progress, now_ms);
+    update_copy_rate(progress, now_ms);
 }
 
-/* ---- Words ------------------------------------------------------------------------------- */
-
-static const char *size_words(double bytes, char *text, size_t size)
+static const char *format_byte_size(double bytes, char *text, size_t size)
 {
     static const char *const units[] = {"B", "kB", "MB", "GB", "TB", "PB"};
     size_t unit = 0;
@@ -163,7 +160,7 @@ static const char *size_words(double bytes, char *text, size_t size)
     return text;
 }
 
-static const char *count_words(int64_t count, char *text, size_t size)
+static const char *format_number_with_separators(int64_t count, char *text, size_t size)
 {
     char digits[32];
     int n = snprintf(digits, sizeof digits, "%lld", (long long)count);
@@ -180,7 +177,7 @@ static const char *count_words(int64_t count, char *text, size_t size)
     return text;
 }
 
-static const char *time_words(double seconds, char *text, size_t size)
+static const char *format_seconds(double seconds, char *text, size_t size)
 {
     if (seconds < 90) {
         snprintf(text, size, "%.0f s", seconds);
@@ -192,7 +189,8 @@ static const char *time_words(double seconds, char *text, size_t size)
     return text;
 }
 
-static void join(char *text, size_t size, const char *piece, const char *tail)
+static void append_comma_separated_text(
+    char *text, size_t size, const char *piece, const char *tail)
 {
     size_t used = strlen(text);
 
@@ -201,44 +199,48 @@ static void join(char *text, size_t size, const char *piece, const char *tail)
     }
 }
 
-void progress_words(const struct progress *progress, int64_t now_ms, char *text, size_t size)
+void progress_format_text(const struct progress *progress, int64_t now_ms, char *text, size_t size)
 {
-    int64_t bytes = bytes_now(progress), quiet_ms = now_ms - progress->heard_ms;
+    int64_t bytes = count_copied_bytes(progress), quiet_ms = now_ms - progress->sample_ms;
     char word[64];
 
     text[0] = '\0';
     if (progress->percent >= 0) {
         snprintf(word, sizeof word, "%d", progress->percent);
-        join(text, size, word, " %");
+        append_comma_separated_text(text, size, word, " %");
     }
-    join(text, size, size_words((double)bytes, word, sizeof word), "");
+    append_comma_separated_text(text, size, format_byte_size((double)bytes, word, sizeof word), "");
     if (progress->files > 0) {
-        join(
-            text, size, count_words(progress->files, word, sizeof word),
+        append_comma_separated_text(
+            text, size, format_number_with_separators(progress->files, word, sizeof word),
             progress->files == 1 ? " file" : " files");
     }
     if (quiet_ms >= STALLED_MS) {
-        join(text, size, "nothing for ", time_words((double)quiet_ms / 1000, word, sizeof word));
+        append_comma_separated_text(
+            text, size, "no progress for ",
+            format_seconds((double)quiet_ms / 1000, word, sizeof word));
         return;
     }
     if (progress->rate >= 1) {
-        join(text, size, size_words(progress->rate, word, sizeof word), "/s");
+        append_comma_separated_text(
+            text, size, format_byte_size(progress->rate, word, sizeof word), "/s");
         if (progress->bytes_total > bytes) {
             double left = (double)(progress->bytes_total - bytes) / progress->rate;
 
-            join(text, size, time_words(left, word, sizeof word), " left");
+            append_comma_separated_text(
+                text, size, format_seconds(left, word, sizeof word), " left");
         }
     }
 }
 
-void progress_bar(
+void progress_format_bar(
     const struct progress *progress, int64_t now_ms, int columns, char *text, size_t size)
 {
     char words[160];
     size_t used = 0;
     int width, full, i;
 
-    progress_words(progress, now_ms, words, sizeof words);
+    progress_format_text(progress, now_ms, words, sizeof words);
     width = columns - (int)strlen(words) - 1;
     width = width > BAR_MAX ? BAR_MAX : width;
     if (progress->percent < 0 || width < BAR_MIN) {
@@ -252,7 +254,7 @@ void progress_bar(
     snprintf(text + used, size - used, " %s", words);
 }
 
-void progress_sum(const struct progress *progress, int64_t now_ms, char *text, size_t size)
+void progress_format_total(const struct progress *progress, int64_t now_ms, char *text, size_t size)
 {
     int64_t bytes = progress->bytes + progress->file_bytes;
     int64_t files = progress->files + (progress->robocopy && progress->file_part >= 0 ? 1 : 0);
@@ -263,10 +265,12 @@ void progress_sum(const struct progress *progress, int64_t now_ms, char *text, s
     if (files == 0) {
         return;
     }
-    join(text, size, size_words((double)bytes, word, sizeof word), " in ");
-    count_words(files, word, sizeof word);
+    append_comma_separated_text(
+        text, size, format_byte_size((double)bytes, word, sizeof word), " in ");
+    format_number_with_separators(files, word, sizeof word);
     snprintf(text + strlen(text), size - strlen(text), "%s file%s", word, files == 1 ? "" : "s");
     if (seconds >= 0.5) {
-        join(text, size, size_words((double)bytes / seconds, word, sizeof word), "/s");
+        append_comma_separated_text(
+            text, size, format_byte_size((double)bytes / seconds, word, sizeof word), "/s");
     }
 }

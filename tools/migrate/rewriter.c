@@ -1,4 +1,4 @@
-/* What scripts see of tools/migrate/rewrite: rewriter, failover_settings, failover_config. */
+/* Lua bindings for tools/migrate/rewrite: rewriter, failover_settings and failover_config. */
 #include "rewriter.h"
 
 #include "base/memory.h"
@@ -9,31 +9,29 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REWRITER       "rewriter"
-#define RULES_MAX      16
-#define REWRITERS_MAX  8  /* at once: what they hold is not the script's own memory */
-#define BYTES_A_CHARGE 16 /* one instruction for so many */
-#define DRIVES_MAX     100
+#define REWRITER         "rewriter"
+#define RULES_MAX        16
+#define REWRITERS_MAX    8  /* path rewriters open at once; Lua's memory limit omits them */
+#define BYTES_PER_CHARGE 16 /* input bytes that count as one instruction in Lua's CPU limit */
+#define DRIVES_MAX       100
 
-static int n_rewriters; /* that are not finished; the program has one policy */
+static int n_rewriters; /* unfinished rewriters; global, as the program loads one policy */
 
 struct rewriter {
     bool counted;
-    struct rewrite *rewrite; /* NULL: it is finished */
-    char *out;               /* of the call */
+    struct rewrite *rewrite; /* NULL once finished */
+    char *out;               /* rewritten bytes that the current Lua call will return */
     size_t len, size;
-    char (*drive)[REWRITE_DRIVE_MAX]; /* DRIVES_MAX paths that stay, each once; NULL: not asked */
+    char (*drive)[REWRITE_DRIVE_MAX]; /* paths that no rule matched; NULL if not collected */
     int n_drives;
 };
 
-/* ---- The object -------------------------------------------------------------------------- */
-
-static bool rewriter_keep(void *arg, const char *bytes, size_t len)
+static bool buffer_rewriter_output(void *arg, const char *bytes, size_t len)
 {
     struct rewriter *rewriter = arg;
 
     if (rewriter->len + len > HOST_STRING_MAX) {
-        return false; /* no text of a script's is that long */
+        return false; /* the output would exceed the size limit of a Lua string */
     }
     if (rewriter->len + len > rewriter->size) {
         rewriter->size = rewriter->len + len + 65536;
@@ -44,7 +42,7 @@ static bool rewriter_keep(void *arg, const char *bytes, size_t len)
     return true;
 }
 
-static void keep_drive(void *arg, const char *path)
+static void collect_unmatched_path(void *arg, const char *path)
 {
     struct rewriter *rewriter = arg;
     int i;
@@ -59,7 +57,7 @@ static void keep_drive(void *arg, const char *path)
     }
 }
 
-static void rewriter_end(struct rewriter *rewriter)
+static void rewriter_release(struct rewriter *rewriter)
 {
     if (rewriter->counted) {
         n_rewriters--;
@@ -70,51 +68,52 @@ static void rewriter_end(struct rewriter *rewriter)
     *rewriter = (struct rewriter){0};
 }
 
-static int collect(lua_State *L)
+static int on_rewriter_gc(lua_State *L)
 {
-    rewriter_end(lua_touserdata(L, 1));
+    rewriter_release(lua_touserdata(L, 1));
     return 0;
 }
 
-static int say_wrong(lua_State *L, const struct baton_error *error)
+static int push_nil_and_error(lua_State *L, const struct baton_error *error)
 {
     lua_pushnil(L);
     lua_pushstring(L, error->text);
     return 2;
 }
 
-/* Only what `make` made has this metatable. */
-static struct rewriter *check_rewriter(lua_State *L)
+/* Returns the rewriter in argument 1, recognised by its metatable, or raises a Lua error. */
+static struct rewriter *check_rewriter_userdata(lua_State *L)
 {
     struct rewriter *rewriter = luaL_testudata(L, 1, REWRITER);
 
     if (rewriter == NULL) {
-        run_blame(L, "feed and finish are called with a colon, as in r:feed(bytes)");
+        policy_raise_lua_error(
+            L, "the methods feed and finish must be called with a colon, as in r:feed(bytes)");
     }
     return rewriter;
 }
 
-static int feed(lua_State *L)
+static int rewriter_feed(lua_State *L)
 {
-    struct rewriter *rewriter = check_rewriter(L);
+    struct rewriter *rewriter = check_rewriter_userdata(L);
     struct baton_error error = {0};
     size_t len;
     const char *bytes = luaL_checklstring(L, 2, &len);
 
-    limits_charge(L, (lua_Integer)(len / BYTES_A_CHARGE));
+    limits_charge_instructions(L, (lua_Integer)(len / BYTES_PER_CHARGE));
     if (rewriter->rewrite == NULL) {
-        return run_blame(L, "this rewriter is finished");
+        return policy_raise_lua_error(L, "this rewriter is finished");
     }
     rewriter->len = 0;
     if (rewrite_feed(rewriter->rewrite, bytes, len, &error) != BATON_OK) {
-        rewriter_end(rewriter);
-        return say_wrong(L, &error);
+        rewriter_release(rewriter);
+        return push_nil_and_error(L, &error);
     }
     lua_pushlstring(L, rewriter->out != NULL ? rewriter->out : "", rewriter->len);
     return 1;
 }
 
-static void push_drives(lua_State *L, const struct rewriter *rewriter)
+static void push_unmatched_paths(lua_State *L, const struct rewriter *rewriter)
 {
     int i;
 
@@ -125,7 +124,7 @@ static void push_drives(lua_State *L, const struct rewriter *rewriter)
     }
 }
 
-static void push_count(lua_State *L, const struct rewrite_count *count)
+static void push_rewrite_counts(lua_State *L, const struct rewrite_count *count)
 {
     lua_createtable(L, 0, 6);
     lua_pushinteger(L, count->replaced);
@@ -142,62 +141,63 @@ static void push_count(lua_State *L, const struct rewrite_count *count)
 
 static int rewriter_finish(lua_State *L)
 {
-    struct rewriter *rewriter = check_rewriter(L);
+    struct rewriter *rewriter = check_rewriter_userdata(L);
     struct baton_error error = {0};
     struct rewrite_count count;
 
     if (rewriter->rewrite == NULL) {
-        return run_blame(L, "this rewriter is finished");
+        return policy_raise_lua_error(L, "this rewriter is finished");
     }
     rewriter->len = 0;
     if (rewrite_end(rewriter->rewrite, &count, &error) != BATON_OK) {
-        rewriter_end(rewriter);
-        return say_wrong(L, &error);
+        rewriter_release(rewriter);
+        return push_nil_and_error(L, &error);
     }
     lua_pushlstring(L, rewriter->out != NULL ? rewriter->out : "", rewriter->len);
-    push_count(L, &count);
-    push_drives(L, rewriter);
+    push_rewrite_counts(L, &count);
+    push_unmatched_paths(L, rewriter);
     lua_setfield(L, -2, "drives");
-    rewriter_end(rewriter);
+    rewriter_release(rewriter);
     return 2;
 }
 
-/* ---- Its making --------------------------------------------------------------------------- */
-
-static const char *path_field(lua_State *L, int index, const char *key)
+static const char *read_rule_path(lua_State *L, int index, const char *key)
 {
     const char *text;
 
-    table_plain(L, index, "a rule of rewriter");
+    table_check_no_metatable(L, index, "a rule of rewriter");
     if (lua_getfield(L, index, key) != LUA_TSTRING) {
-        run_blame(L, "a rule of rewriter wants %s = \"…\"", key);
+        policy_raise_lua_error(L, "each rule passed to rewriter() must have %s = \"…\"", key);
     }
     text = lua_tostring(L, -1);
     if (strlen(text) != lua_rawlen(L, -1)) {
-        run_blame(L, "a rule of rewriter has a zero byte in %s", key);
+        policy_raise_lua_error(
+            L, "a rule passed to rewriter() has a zero byte in its field %s", key);
     }
-    lua_pop(L, 1); /* the table keeps it alive */
+    lua_pop(L, 1); /* the table keeps the string alive */
     return text;
 }
 
-static int read_rules(lua_State *L, struct rewrite_rule rules[RULES_MAX])
+static int read_path_rewrite_rules(lua_State *L, struct rewrite_rule rules[RULES_MAX])
 {
     int count;
 
-    table_plain(L, 1, "rewriter");
+    table_check_no_metatable(L, 1, "rewriter");
     if (lua_getfield(L, 1, "rules") != LUA_TTABLE) {
-        run_blame(L, "rewriter wants rules = { { from = \"…\", to = \"…\" }, … }");
+        policy_raise_lua_error(
+            L, "rewriter() needs the option rules = { { from = \"…\", to = \"…\" }, … }");
     }
     count = (int)lua_rawlen(L, -1);
     if (count > RULES_MAX) {
-        run_blame(L, "rewriter takes at most %d rules", RULES_MAX);
+        policy_raise_lua_error(L, "rewriter() takes at most %d path replacement rules", RULES_MAX);
     }
     for (int i = 0; i < count; i++) {
         if (lua_rawgeti(L, -1, i + 1) != LUA_TTABLE) {
-            run_blame(L, "rewriter wants rules = { { from = \"…\", to = \"…\" }, … }");
+            policy_raise_lua_error(
+                L, "rewriter() needs the option rules = { { from = \"…\", to = \"…\" }, … }");
         }
-        rules[i].from = path_field(L, lua_gettop(L), "from");
-        rules[i].to = path_field(L, lua_gettop(L), "to");
+        rules[i].from = read_rule_path(L, lua_gettop(L), "from");
+        rules[i].to = read_rule_path(L, lua_gettop(L), "to");
         lua_pop(L, 1);
     }
     lua_pop(L, 1);
@@ -216,13 +216,14 @@ static int make_rewriter(lua_State *L)
     lua_settop(L, 1);
     luaL_checktype(L, 1, LUA_TTABLE);
     luaL_checkstack(L, 6, NULL);
-    format = table_word(L, 1, "format", formats, REWRITE_AUTO);
-    count = read_rules(L, rules);
+    format = table_get_choice(L, 1, "format", formats, REWRITE_AUTO);
+    count = read_path_rewrite_rules(L, rules);
     if (n_rewriters == REWRITERS_MAX) {
-        lua_gc(L, LUA_GCCOLLECT, 0); /* those that nobody has any more */
+        lua_gc(L, LUA_GCCOLLECT, 0); /* free unreferenced rewriters */
     }
     if (n_rewriters == REWRITERS_MAX) {
-        return run_blame(L, "more than %d rewriters at once: finish them", REWRITERS_MAX);
+        return policy_raise_lua_error(
+            L, "more than %d rewriters are open: call finish() on some", REWRITERS_MAX);
     }
     rewriter = lua_newuserdatauv(L, sizeof *rewriter, 0);
     *rewriter = (struct rewriter){0};
@@ -230,21 +231,20 @@ static int make_rewriter(lua_State *L)
     rewriter->counted = true;
     n_rewriters++;
     if (rewrite_new(
-            rules, count, (enum rewrite_format)format, rewriter_keep, rewriter, &rewriter->rewrite,
-            &error) != BATON_OK) {
-        return run_blame(L, "rewriter: %s", error.text);
+            rules, count, (enum rewrite_format)format, buffer_rewriter_output, rewriter,
+            &rewriter->rewrite, &error) != BATON_OK) {
+        return policy_raise_lua_error(L, "rewriter: %s", error.text);
     }
-    drives = table_word(L, 1, "drives", kinds, 0);
+    drives = table_get_choice(L, 1, "drives", kinds, 0);
     if (drives > 0) {
-        rewriter->drive = memory_zeroed(DRIVES_MAX, sizeof *rewriter->drive);
-        rewrite_tell_drives(rewriter->rewrite, drives == 2, keep_drive, rewriter);
+        rewriter->drive = memory_calloc(DRIVES_MAX, sizeof *rewriter->drive);
+        rewrite_set_unmatched_path_callback(
+            rewriter->rewrite, drives == 2, collect_unmatched_path, rewriter);
     }
     return 1;
 }
 
-/* ---- failoverConfig.xml -------------------------------------------------------------------- */
-
-static void push_settings(lua_State *L, const struct failover_settings *settings)
+static void push_failover_settings_table(lua_State *L, const struct failover_settings *settings)
 {
     lua_createtable(L, 0, 3);
     lua_pushstring(L, settings->shared_system_files_path);
@@ -257,30 +257,30 @@ static void push_settings(lua_State *L, const struct failover_settings *settings
     }
 }
 
-struct found { /* for push_found, which may throw */
+struct found { /* settings or text of failoverConfig.xml, to be returned to Lua */
     struct failover_settings settings;
     char *text;
     size_t len;
 };
 
-static int push_found(lua_State *L)
+static int push_failover_config_result(lua_State *L)
 {
     const struct found *found = lua_touserdata(L, 1);
 
     if (found->text != NULL) {
         lua_pushlstring(L, found->text, found->len);
     } else {
-        push_settings(L, &found->settings);
+        push_failover_settings_table(L, &found->settings);
     }
     return 1;
 }
 
-/* Push it, free it, then throw what was thrown. */
-static int give_found(lua_State *L, struct found *found)
+/* Pushes a result in a protected call and frees it. Then rethrows any Lua error. */
+static int push_and_free_result(lua_State *L, struct found *found)
 {
     int status;
 
-    lua_pushcfunction(L, push_found);
+    lua_pushcfunction(L, push_failover_config_result);
     lua_pushlightuserdata(L, found);
     status = lua_pcall(L, 1, 1, 0);
     free(found->text);
@@ -288,34 +288,34 @@ static int give_found(lua_State *L, struct found *found)
     return status == LUA_OK ? 1 : lua_error(L);
 }
 
-static int settings_of(lua_State *L)
+static int lua_read_failover_settings(lua_State *L)
 {
     struct found found = {.text = NULL};
     struct baton_error error = {0};
     size_t len;
     const char *text = luaL_checklstring(L, 1, &len);
 
-    limits_charge(L, (lua_Integer)(len / BYTES_A_CHARGE));
+    limits_charge_instructions(L, (lua_Integer)(len / BYTES_PER_CHARGE));
     luaL_checkstack(L, 6, NULL);
     if (failover_config_read(text, len, &found.settings, &error) != BATON_OK) {
-        return say_wrong(L, &error);
+        return push_nil_and_error(L, &error);
     }
-    return give_found(L, &found);
+    return push_and_free_result(L, &found);
 }
 
-static char *setting(lua_State *L, const char *key)
+static char *read_string_setting(lua_State *L, const char *key)
 {
     int type = lua_getfield(L, 2, key);
     char *text = type == LUA_TSTRING ? (char *)lua_tostring(L, -1) : NULL;
 
     if (type != LUA_TNIL && (type != LUA_TSTRING || strlen(text) != lua_rawlen(L, -1))) {
-        run_blame(L, "%s wants a text, not %s", key, sandbox_tostring(L, -1));
+        policy_raise_lua_error(L, "%s wants a text, not %s", key, sandbox_tostring(L, -1));
     }
     lua_pop(L, 1);
     return text;
 }
 
-static int config_with(lua_State *L)
+static int lua_edit_failover_config(lua_State *L)
 {
     struct failover_settings wanted = {.is_enabled = -1};
     struct found found = {.settings = {.is_enabled = -1}};
@@ -325,32 +325,33 @@ static int config_with(lua_State *L)
     int type;
 
     luaL_checktype(L, 2, LUA_TTABLE);
-    table_plain(L, 2, "failover_config");
+    table_check_no_metatable(L, 2, "failover_config");
     luaL_checkstack(L, 6, NULL);
-    limits_charge(L, (lua_Integer)(len / BYTES_A_CHARGE));
-    wanted.shared_system_files_path = setting(L, "SharedSystemFilesPath");
-    wanted.failover_ip_address = setting(L, "FailoverIPAddress");
+    limits_charge_instructions(L, (lua_Integer)(len / BYTES_PER_CHARGE));
+    wanted.shared_system_files_path = read_string_setting(L, "SharedSystemFilesPath");
+    wanted.failover_ip_address = read_string_setting(L, "FailoverIPAddress");
     type = lua_getfield(L, 2, "IsEnabled");
     if (type != LUA_TNIL && type != LUA_TBOOLEAN) {
-        run_blame(L, "IsEnabled wants true or false, not %s", sandbox_tostring(L, -1));
+        policy_raise_lua_error(L, "IsEnabled wants true or false, not %s", sandbox_tostring(L, -1));
     }
     wanted.is_enabled = type == LUA_TBOOLEAN ? lua_toboolean(L, -1) : -1;
     lua_pop(L, 1);
     if (failover_config_edit(text, len, &wanted, &found.text, &found.len, &error) != BATON_OK) {
-        return say_wrong(L, &error);
+        return push_nil_and_error(L, &error);
     }
-    return give_found(L, &found);
+    return push_and_free_result(L, &found);
 }
 
-void rewriter_register(lua_State *L)
+void rewriter_register_lua_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         {"rewriter", make_rewriter},
-        {"failover_settings", settings_of},
-        {"failover_config", config_with},
+        {"failover_settings", lua_read_failover_settings},
+        {"failover_config", lua_edit_failover_config},
         {NULL, NULL},
     };
-    static const luaL_Reg methods[] = {{"feed", feed}, {"finish", rewriter_finish}, {NULL, NULL}};
+    static const luaL_Reg methods[] = {
+        {"feed", rewriter_feed}, {"finish", rewriter_finish}, {NULL, NULL}};
 
     lua_pushglobaltable(L);
     luaL_setfuncs(L, functions, 0);
@@ -361,7 +362,7 @@ void rewriter_register(lua_State *L)
     lua_createtable(L, 0, 2);
     luaL_setfuncs(L, methods, 0);
     lua_setfield(L, -2, "__index");
-    lua_pushcfunction(L, collect);
+    lua_pushcfunction(L, on_rewriter_gc);
     lua_setfield(L, -2, "__gc");
     lua_pushboolean(L, 0);
     lua_setfield(L, -2, "__metatable");

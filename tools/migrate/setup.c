@@ -1,4 +1,4 @@
-/* baton init, baton migrate: load the group, ask, run its steps. */
+/* baton init and baton migrate: load the group, ask for confirmation, and run the steps. */
 #include "setup.h"
 #include "baton/cli/context.h"
 
@@ -17,32 +17,30 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define CONFIG_DEFAULT "/etc/baton/baton.xml"
-#define STATUS_MS      10000 /* for batond to say whether it controls the group */
+#define STATUS_MS 10000 /* timeout of the status request to batond */
 
-/* ---- May it act? ------------------------------------------------------------------------- */
-
-/* Does anybody listen there? EACCES and the like are not known to be nobody. */
-static bool nobody_listens(const char *socket_path)
+/* Returns true if no daemon listens on the socket. Errors such as EACCES do not prove that. */
+static bool is_socket_unused(const char *socket_path)
 {
-    return !client_listens(socket_path) &&
+    return !client_can_connect(socket_path) &&
            (errno == ENOENT || errno == ECONNREFUSED || errno == ENOTDIR);
 }
 
-static json_t *ask_status(const struct args *args, const char *group)
+static json_t *request_group_status(const struct args *args, const char *group)
 {
     struct client *client = client_open(args);
     json_t *answer = NULL;
     bool gone;
 
     if (client != NULL) {
-        answer = client_say(client, client_status(group), STATUS_MS, &gone);
+        answer =
+            client_request_all_pages(client, client_new_status_request(group), STATUS_MS, &gone);
         client_close(client);
     }
     return answer;
 }
 
-static enum baton_err ask_daemon(
+static enum baton_err check_group_not_managed_at_socket(
     const struct setup *setup, const char *socket, struct baton_error *error)
 {
     const char *name = setup->group->name;
@@ -52,14 +50,14 @@ static enum baton_err ask_daemon(
     json_t *answer;
 
     args.socket = socket;
-    if (nobody_listens(socket)) {
+    if (is_socket_unused(socket)) {
         return BATON_OK;
     }
-    answer = ask_status(&args, name);
+    answer = request_group_status(&args, name);
     if (answer == NULL) {
         return baton_fail(
             error, BATON_REFUSED,
-            "batond at %s does not say whether it controls %s; as long as it might, nothing is "
+            "batond at %s did not answer, so it is unknown whether it controls %s; nothing is "
             "changed",
             socket, name);
     }
@@ -67,86 +65,85 @@ static enum baton_err ask_daemon(
     if (bool_at(answer, "ok") && group != NULL && !bool_at(group, "paused")) {
         err = baton_fail(
             error, BATON_REFUSED,
-            "batond controls %s, and would move it meanwhile. Pause it first: baton pause %s", name,
-            name);
+            "batond controls %s, and could move it during the setup. Pause it first: baton pause "
+            "%s",
+            name, name);
     } else if (
         !bool_at(answer, "ok") &&
         strcmp(text_at(json_object_get(answer, "error"), "code"), "not-found") != 0) {
         err = baton_fail(
-            error, BATON_REFUSED, "batond at %s does not say whether it controls %s: %s", socket,
+            error, BATON_REFUSED,
+            "batond at %s returned an error, so it is unknown whether it controls %s: %s", socket,
             name, text_at(json_object_get(answer, "error"), "text"));
     }
     json_decref(answer);
     return err;
 }
 
-/* The configuration knows its batond, whatever other one the person speaks with. */
-enum baton_err setup_may_act(const struct setup *setup, struct baton_error *error)
+/* The configuration's socket is always checked, in addition to one that --socket names. */
+enum baton_err setup_check_group_not_managed(const struct setup *setup, struct baton_error *error)
 {
     const char *named = setup->args->socket;
-    enum baton_err err = ask_daemon(setup, setup->config->control_socket, error);
+    enum baton_err err =
+        check_group_not_managed_at_socket(setup, setup->config->control_socket, error);
 
-    return err != BATON_OK || strcmp(named, SOCKET_DEFAULT) == 0 ? err
-                                                                 : ask_daemon(setup, named, error);
+    return err != BATON_OK || strcmp(named, SOCKET_DEFAULT) == 0
+               ? err
+               : check_group_not_managed_at_socket(setup, named, error);
 }
-
-/* ---- Loading ----------------------------------------------------------------------------- */
 
 static enum baton_err setup_find_group(struct setup *setup, struct baton_error *error)
 {
-    const char *name = args_group(setup->args);
-    int i;
+    const char *name = args_group_name(setup->args);
 
     if (name == NULL && setup->config->n_groups != 1) {
         return baton_fail(
             error, BATON_INVALID, "%s has %d groups: name one, such as %s", setup->config->file,
             setup->config->n_groups, setup->config->group[0].name);
     }
-    for (i = 0; i < setup->config->n_groups; i++) {
-        if (name == NULL || strcmp(setup->config->group[i].name, name) == 0) {
-            setup->group = &setup->config->group[i];
-            return BATON_OK;
-        }
+    setup->group = name != NULL ? config_find_group(setup->config, name) : setup->config->group;
+    if (setup->group != NULL) {
+        return BATON_OK;
     }
     return baton_fail(
         error, BATON_NOT_FOUND, "%s: there is no group %s", setup->config->file, name);
 }
 
-/* The folder of the records; ssh's sockets are in it too, apart from a daemon's. */
-static void own_state(struct setup *setup)
+/* Uses STATE/setup as the state directory, to keep this run's ssh sockets apart from batond's. */
+static void use_setup_state_directory(struct setup *setup)
 {
     struct config *config = setup->config;
 
     setup->daemon_state = config->state_directory;
-    config->state_directory = text_format("%s/" RECORD_FOLDER, setup->daemon_state);
+    config->state_directory = config_take_string_ownership(
+        config, text_format_alloc("%s/" RECORD_FOLDER, setup->daemon_state));
     config->log_to = CONFIG_LOG_STDERR;
     config->log_level = WORLD_WARNING;
 }
 
-/* A dry run makes nothing where the records are. */
-static enum baton_err own_folder(struct setup *setup, struct baton_error *error)
+/* Uses a temporary state directory, because a dry run must not write to the real one. */
+static enum baton_err use_temp_state_directory(struct setup *setup, struct baton_error *error)
 {
     snprintf(setup->folder, sizeof setup->folder, "/tmp/baton-plan-XXXXXX");
     if (mkdtemp(setup->folder) == NULL) {
         setup->folder[0] = '\0';
-        return baton_fail(error, BATON_IO, "can't make a folder in /tmp: %s", strerror(errno));
+        return baton_fail(error, BATON_IO, "can't create a directory in /tmp: %s", strerror(errno));
     }
-    free(setup->config->state_directory);
-    setup->config->state_directory = strdup(setup->folder);
+    setup->config->state_directory = config_copy_text(setup->config, setup->folder);
     return BATON_OK;
 }
 
-static void on_signal(evutil_socket_t signal, short what, void *arg)
+static void on_stop_request_signal(evutil_socket_t signal, short what, void *arg)
 {
     struct setup *setup = arg;
 
     (void)signal;
     (void)what;
-    setup->stopped = setup->stopped || !setup->finishes;
+    setup->stopped = setup->stopped || !setup->ignore_signals;
 }
 
-/* A terminal that is closed is one more way to say stop, but not for nohup(1). */
-static enum baton_err hear_signals(struct setup *setup, struct baton_error *error)
+/* Handles SIGINT, SIGTERM and SIGHUP as a request to stop. SIGHUP stays ignored under nohup(1). */
+static enum baton_err install_signal_handlers(struct setup *setup, struct baton_error *error)
 {
     const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
     struct sigaction before;
@@ -157,31 +154,32 @@ static enum baton_err hear_signals(struct setup *setup, struct baton_error *erro
             before.sa_handler == SIG_IGN) {
             continue;
         }
-        setup->signals[i] = evsignal_new(setup->base, numbers[i], on_signal, setup);
+        setup->signals[i] = evsignal_new(setup->base, numbers[i], on_stop_request_signal, setup);
         if (event_add(setup->signals[i], NULL) != 0) {
-            return baton_fail(error, BATON_IO, "can't listen for signals: %s", strerror(errno));
+            return baton_fail(
+                error, BATON_IO, "can't install signal handlers: %s", strerror(errno));
         }
     }
     return BATON_OK;
 }
 
-static void on_tick(evutil_socket_t fd, short what, void *arg)
+static void on_progress_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    setup_output_tick(arg);
+    setup_redraw_progress(arg);
 }
 
-static enum baton_err make_world(struct setup *setup, struct baton_error *error)
+static enum baton_err create_event_loop_and_io_layer(struct setup *setup, struct baton_error *error)
 {
     struct live_setup live = {
-        .config = setup->config, .state_directory = setup->daemon_state, .patient = true};
+        .config = setup->config, .state_directory = setup->daemon_state, .no_cpu_limit = true};
     struct timeval second = {1, 0};
     enum baton_err err;
 
     setup->base = live.base = event_base_new();
     if (setup->base == NULL) {
-        return baton_fail(error, BATON_IO, "can't make the event loop");
+        return baton_fail(error, BATON_IO, "can't create the event loop");
     }
     err = live_new(&live, &setup->live, error);
     if (err != BATON_OK) {
@@ -190,68 +188,53 @@ static enum baton_err make_world(struct setup *setup, struct baton_error *error)
     if (setup->args->dry_run) {
         setup->shadow = shadow_new(setup->live);
     }
-    setup->world = watch_new(
-        setup->shadow != NULL ? setup->shadow : setup->live, setup_output_progress, setup);
-    setup->tick = event_new(setup->base, -1, EV_PERSIST, on_tick, setup);
+    setup->world = copy_progress_proxy_new(
+        setup->shadow != NULL ? setup->shadow : setup->live, setup_print_copy_progress, setup);
+    setup->tick = event_new(setup->base, -1, EV_PERSIST, on_progress_timer, setup);
     event_add(setup->tick, &second);
-    return hear_signals(setup, error);
+    return install_signal_handlers(setup, error);
 }
 
-/* The policy looks at a group in which nothing is known yet. */
-static void make_group(struct setup *setup)
+/* Binds the policy to a new group state, in which nothing is known about the nodes yet. */
+static void give_policy_empty_group_state(struct setup *setup)
 {
     struct group_setup group = {
-        .site = policy_of_site(setup->policy),
+        .site = policy_get_site_config(setup->policy),
         .rules = &policy_table(setup->policy)->rules,
         .memory = {.owner = GROUP_NOBODY},
         .now_ms = world_now_ms(setup->world),
     };
 
     setup->state = group_new(&group);
-    policy_bind(setup->policy, setup->state);
+    policy_bind_group(setup->policy, setup->state);
 }
 
-/* As the policy names it, and the record. */
-static const char *list_of(const struct setup *setup)
+/* Returns the name of the policy's list of setup steps that this command runs, such as "init". */
+static const char *get_step_list_name(const struct setup *setup)
 {
     return setup->which == POLICY_CLEAN ? "clean" : setup->name;
 }
 
-static bool is_for(const struct setup *setup, const struct policy_step *step, int node)
+/* Node 0 is the primary, because the nodes are sorted by priority. */
+static bool is_step_for_node(const struct policy_step *step, int node)
 {
-    const struct config_node *nodes = setup->group->node;
-    int primary = 0, i;
-
-    for (i = 1; i < setup->group->n_nodes; i++) {
-        primary = nodes[i].priority < nodes[primary].priority ? i : primary;
-    }
-    switch (step->on) {
-    case POLICY_ON_GROUP:
-        return node == 0;
-    case POLICY_ON_EACH:
-        return true;
-    case POLICY_ON_PRIMARY:
-        return node == primary;
-    case POLICY_ON_STANDBYS:
-        return node != primary;
-    }
-    return false;
+    return step->on == POLICY_ON_EACH || (step->on == POLICY_ON_STANDBYS ? node != 0 : node == 0);
 }
 
-static enum baton_err make_units(struct setup *setup, struct baton_error *error)
+static enum baton_err expand_steps_per_node(struct setup *setup, struct baton_error *error)
 {
     int n_steps, i, node;
-    const struct policy_step *steps = policy_steps(setup->policy, setup->which, &n_steps);
+    const struct policy_step *steps = policy_setup_steps(setup->policy, setup->which, &n_steps);
 
     if (n_steps == 0) {
         return baton_fail(
             error, BATON_NOT_FOUND, "%s: this policy has no steps for baton %s (%s = { … })",
-            setup->group->policy_file, setup->name, list_of(setup));
+            setup->group->policy_file, setup->name, get_step_list_name(setup));
     }
     setup->unit = calloc((size_t)n_steps * GROUP_NODES_MAX, sizeof *setup->unit);
     for (i = 0; i < n_steps; i++) {
         for (node = 0; node < setup->group->n_nodes; node++) {
-            if (is_for(setup, &steps[i], node)) {
+            if (is_step_for_node(&steps[i], node)) {
                 struct setup_unit *unit = &setup->unit[setup->n_units++];
 
                 unit->step = &steps[i];
@@ -265,7 +248,8 @@ static enum baton_err make_units(struct setup *setup, struct baton_error *error)
     return BATON_OK;
 }
 
-static enum baton_err read_config(struct setup *setup, struct baton_error *error)
+static enum baton_err load_config_rejecting_peer_mode(
+    struct setup *setup, struct baton_error *error)
 {
     const char *file = setup->args->config != NULL ? setup->args->config : CONFIG_DEFAULT;
     enum baton_err err = config_load(file, &setup->config, error);
@@ -273,66 +257,64 @@ static enum baton_err read_config(struct setup *setup, struct baton_error *error
     if (err == BATON_OK && setup->config->peers != NULL) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s: has <peers>, where each Baton acts on its own node only. For baton %s write a "
-            "configuration without <peers>, whose nodes are entered by <ssh> or <winrm>, and name "
-            "it by --config",
+            "%s: has <peers>, but in peer mode each batond acts only on its own node. For baton %s "
+            "write a configuration without <peers>, whose nodes are reached by <ssh> or <winrm>, "
+            "and name it by --config",
             file, setup->name);
     }
-    if (err == BATON_OK) { /* as batond, which refuses what others may write */
+    if (err == BATON_OK) { /* load again with batond's checks of file permissions */
         config_free(setup->config);
-        setup->config = NULL;
-        err = config_load_as(file, NULL, &setup->config, error);
+        err = config_load_for_daemon(file, NULL, &setup->config, error);
     }
     return err;
 }
 
-static enum baton_err setup_load(struct setup *setup, struct baton_error *error)
+static enum baton_err load_config_policy_and_steps(struct setup *setup, struct baton_error *error)
 {
-    enum baton_err err = read_config(setup, error);
+    enum baton_err err = load_config_rejecting_peer_mode(setup, error);
 
     if (err == BATON_OK) {
         err = setup_find_group(setup, error);
     }
     if (err == BATON_OK) {
-        context_name_user(setup->config);
-        own_state(setup);
+        context_infer_daemon_user(setup->config);
+        use_setup_state_directory(setup);
         err = record_open(
-            setup->daemon_state, setup->group->name, list_of(setup), setup->args->dry_run,
-            &setup->record, error);
+            setup->daemon_state, setup->group->name, get_step_list_name(setup),
+            setup->args->dry_run, &setup->record, error);
     }
-    if (err == BATON_OK) { /* who writes another record is somebody else */
+    if (err == BATON_OK) { /* the policy's scripts use this path as the migration's ID */
         setenv("BATON_RECORD", setup->config->state_directory, 1);
     }
     if (err == BATON_OK && setup->args->dry_run) {
-        err = own_folder(setup, error);
+        err = use_temp_state_directory(setup, error);
     }
     if (err == BATON_OK) {
-        err = make_world(setup, error);
+        err = create_event_loop_and_io_layer(setup, error);
     }
     if (err == BATON_OK) {
-        struct loader_want want =
-            loader_want_group(setup->config, setup->group, setup->world, &setup->site);
+        struct loader_options want =
+            loader_make_group_options(setup->config, setup->group, setup->world, &setup->site);
 
-        want.add_globals = rewriter_register;
-        err = loader_policy(&want, &setup->policy, error);
+        want.add_globals = rewriter_register_lua_functions;
+        err = loader_load_policy(&want, &setup->policy, error);
     }
     if (err == BATON_OK) {
-        make_group(setup);
-        err = make_units(setup, error);
+        give_policy_empty_group_state(setup);
+        err = expand_steps_per_node(setup, error);
     }
     return err;
 }
 
-static void unload(struct setup *setup)
+static void setup_unload(struct setup *setup)
 {
     policy_free(setup->policy);
     group_free(setup->state);
-    watch_free(setup->world);
+    copy_progress_proxy_free(setup->world);
     if (setup->shadow != NULL) {
         shadow_free(setup->shadow);
     }
     live_free(setup->live);
-    free(setup->daemon_state);
     for (int i = 0; i < 3; i++) {
         if (setup->signals[i] != NULL) {
             event_free(setup->signals[i]);
@@ -345,33 +327,14 @@ static void unload(struct setup *setup)
         event_base_free(setup->base);
     }
     if (setup->folder[0] != '\0') {
-        rmdir(setup->folder); /* the world has taken away what it had there */
+        rmdir(setup->folder); /* the directory is already empty */
     }
     record_close(setup->record);
     free(setup->unit);
     config_free(setup->config);
 }
 
-/* ---- The command ------------------------------------------------------------------------- */
-
-static bool is_finished(const struct setup *setup)
-{
-    int i;
-
-    for (i = 0; i < setup->n_units; i++) {
-        switch (record_state(setup->record, setup->unit[i].step->name, setup->unit[i].on)) {
-        case RECORD_DONE:
-        case RECORD_ALREADY:
-        case RECORD_SKIPPED:
-            break;
-        default:
-            return false;
-        }
-    }
-    return true;
-}
-
-static void tell_first(const struct setup *setup)
+static void print_setup_heading(const struct setup *setup)
 {
     const struct args *args = setup->args;
     char nodes[GROUP_NODES_MAX * (GROUP_NAME_MAX + 16)] = "";
@@ -383,34 +346,34 @@ static void tell_first(const struct setup *setup)
             nodes + used, sizeof nodes - used, "%s%s%s", i > 0 ? ", " : "",
             setup->group->node[i].name, i == 0 ? " (primary)" : "");
     }
-    setup_output_print(
-        setup, "%sbaton %s%s %s%s: %s%d steps on %s.%s", print_bold(), setup->name,
-        args->undo ? " --undo" : "", setup->group->name, print_plain(),
+    setup_print_line(
+        setup, "%sbaton %s%s %s%s: %s%d steps on %s.%s", ansi_bold(), setup->name,
+        args->undo ? " --undo" : "", setup->group->name, ansi_reset(),
         args->undo ? "undoing at most " : "", setup->n_units, nodes,
         args->dry_run ? " This is a dry run: nothing is changed." : "");
     if (!args->dry_run) {
-        setup_output_print(
-            setup, "What has been done is written to %s.", record_file(setup->record));
+        setup_print_line(
+            setup, "Completed steps are recorded in %s.", record_get_file_path(setup->record));
     }
 }
 
-/* The runner's own question, before anything is changed. */
-static enum baton_err setup_begin(struct setup *setup, struct baton_error *error)
+/* Asks the user for confirmation before anything is changed, unless --yes is given. */
+static enum baton_err confirm_start(struct setup *setup, struct baton_error *error)
 {
     char line[64];
 
     if (setup->args->yes) {
         return BATON_OK;
     }
-    if (!setup_can_ask(setup)) {
+    if (!setup_is_interactive(setup)) {
         return baton_fail(
             error, BATON_REFUSED,
             "there is no terminal to ask on: add --yes to begin, or --dry-run to see what would "
             "change");
     }
-    if (!setup_ask(setup, "Begin? [y/N] ", line, sizeof line) ||
+    if (!setup_prompt(setup, "Begin? [y/N] ", line, sizeof line) ||
         (strcasecmp(line, "y") != 0 && strcasecmp(line, "yes") != 0)) {
-        return baton_fail(error, BATON_REFUSED, "nothing was begun");
+        return baton_fail(error, BATON_REFUSED, "cancelled; nothing was changed");
     }
     return BATON_OK;
 }
@@ -421,49 +384,49 @@ static int run_setup_command(struct setup *setup)
     struct baton_error error = {0};
     enum baton_err err = BATON_OK;
 
-    if (args->undo && record_is_empty(setup->record)) {
-        return setup_output_last(
-            setup, BATON_DONE, "", "There is nothing to take back: %s records no step.",
-            record_file(setup->record));
+    if (args->undo && record_count_steps(setup->record) == 0) {
+        return setup_print_final_result(
+            setup, BATON_DONE, "", "There is nothing to undo: %s records no step.",
+            record_get_file_path(setup->record));
     }
-    tell_first(setup);
+    print_setup_heading(setup);
     if (args->dry_run) {
         return args->undo ? setup_undo(setup) : setup_dry_run(setup);
     }
-    if (args->undo || !is_finished(setup)) {
-        err = setup_may_act(setup, &error);
+    if (args->undo || !setup_are_steps_finished(setup, NULL)) {
+        err = setup_check_group_not_managed(setup, &error);
         if (err == BATON_OK) {
-            err = setup_begin(setup, &error);
+            err = confirm_start(setup, &error);
         }
         if (err != BATON_OK) {
-            return setup_output_last(setup, BATON_NO, baton_err_name(err), "%s", error.text);
+            return setup_print_final_result(setup, BATON_NO, baton_err_name(err), "%s", error.text);
         }
     }
     return args->undo ? setup_undo(setup) : setup_run(setup);
 }
 
-static int command(const struct args *args, enum policy_setup which, const char *name)
+static int load_and_run_setup(const struct args *args, enum policy_setup which, const char *name)
 {
     struct setup setup = {.args = args, .which = which, .name = name};
     struct baton_error error = {0};
     int code;
 
-    if (setup_load(&setup, &error) != BATON_OK) {
+    if (load_config_policy_and_steps(&setup, &error) != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     } else {
         code = run_setup_command(&setup);
     }
-    unload(&setup);
+    setup_unload(&setup);
     return code;
 }
 
 int command_init(const struct args *args)
 {
-    return command(args, POLICY_INIT, "init");
+    return load_and_run_setup(args, POLICY_INIT, "init");
 }
 
 int command_migrate(const struct args *args)
 {
-    return args->clean ? command(args, POLICY_CLEAN, "migrate --clean")
-                       : command(args, POLICY_MIGRATE, "migrate");
+    return args->clean ? load_and_run_setup(args, POLICY_CLEAN, "migrate --clean")
+                       : load_and_run_setup(args, POLICY_MIGRATE, "migrate");
 }

@@ -1,13 +1,11 @@
-/* `baton init` and `baton migrate`: the steps of a policy, run by a person, without a daemon.
+/* `baton init` and `baton migrate`: run a policy's setup steps interactively, without batond.
  *
- * setup.c loads, asks and says what comes next; setup_run.c goes from step to step; what has been
- * done is in a record (setup_record.c), so that a run that was stopped goes on where it was and
- * --undo knows what to take back; setup_world.c lets long copies show how far they are;
- * setup_output.c has the words, setup_undo.c the way back.
+ * setup.c loads the group and asks for confirmation; setup_run.c runs the steps, and setup_undo.c
+ * undoes them. setup_record.c records the state of each step, so that an interrupted run can resume
+ * and --undo knows what to revert. setup_world.c tracks copies; setup_output.c prints.
  *
- * What a step does is the policy's, and reached through the world as ever. A dry run goes through
- * a shadow world: whatever a plan asks for, nothing that acts is made.
- */
+ * The policy implements each step, and does its I/O through the world interface. A dry run uses a
+ * shadow world, which drops every request that would change something. */
 #ifndef BATON_MIGRATE_SETUP_H
 #define BATON_MIGRATE_SETUP_H
 
@@ -21,80 +19,83 @@
 struct event;
 struct event_base;
 
-/* ---- setup_record.c: what has been done ------------------------------------------------- */
+/* ---- setup_record.c: the record of executed steps --------------------------------------- */
 
 enum record_state {
     RECORD_NONE = 0,
-    RECORD_RUNNING, /* it was begun: whether it ended nobody knows */
+    RECORD_RUNNING, /* started; whether it finished is unknown */
     RECORD_DONE,
-    RECORD_ALREADY, /* it was so before: nothing of ours to take back */
+    RECORD_ALREADY, /* the step was found already done, so there is nothing to undo */
     RECORD_FAILED,
-    RECORD_WAITS, /* for a person */
+    RECORD_WAITS, /* waiting for the user */
     RECORD_SKIPPED,
     RECORD_UNDONE,
 };
 
-/* One file, STATE/setup/GROUP-init.json, that is written anew and synced before and after each
- * step. Nobody but its owner may read it. An undo runs what the record says, so its folder must
- * belong to the user who runs the command, not to the daemon's user. */
+/* The record is one file, STATE/setup/GROUP-init.json, rewritten and synced before and after each
+ * step. Only its owner may read it. An undo executes what the record contains, so the directory
+ * must belong to the user who runs the command, not to batond's user. */
 struct record;
 
 #define RECORD_FOLDER "setup"
 
-/* Reads what is there, and keeps others out while it is open (also those of other groups: they
- * might share nodes), but where it is `only_look`ed at: then nothing is made, and nothing may be
- * put. BATON_REFUSED: another one runs, or the folder is another user's. BATON_INVALID: it can't be
- * understood. */
+/* Reads the file of setup step states, and locks out other setup runs, even of other groups, which
+ * may share nodes. With `read_only`, nothing is created or locked, and the record must not be
+ * changed. Returns BATON_REFUSED if another run is active or another user owns the directory, and
+ * BATON_INVALID if the file can't be parsed. */
 enum baton_err record_open(
-    const char *state_directory, const char *group, const char *setup, bool only_look,
+    const char *state_directory, const char *group, const char *setup, bool read_only,
     struct record **out, struct baton_error *error);
 void record_close(struct record *record);
-const char *record_file(const struct record *record);
+const char *record_get_file_path(const struct record *record);
 
-enum record_state record_state(const struct record *record, const char *step, const char *node);
-/* What its `run` said for its undo; NULL: nothing. Valid until the next record_put. */
-const char *record_memo(const struct record *record, const char *step, const char *node);
-/* When it was written, RFC 3339; "" where it was not. */
-const char *record_time(const struct record *record, const char *step, const char *node);
-/* Write it down, durably. `memo` NULL: what was there stays. */
-enum baton_err record_put(
+enum record_state record_get_step_state(
+    const struct record *record, const char *step, const char *node);
+/* Returns a step's saved undo data, or NULL. Valid until the next record_set_step_state. */
+const char *record_get_undo_data(const struct record *record, const char *step, const char *node);
+/* Returns the time of a step's last update in RFC 3339 format, or "" if it has none. */
+const char *record_get_step_time(const struct record *record, const char *step, const char *node);
+/* Saves a setup step's state to disk. If `memo` is NULL, the step's saved undo data is kept. */
+enum baton_err record_set_step_state(
     struct record *record, const char *step, const char *node, enum record_state state,
     const char *memo, const char *detail, struct baton_error *error);
 
-/* Was there any step? Are all that were begun undone again? */
-bool record_is_empty(const struct record *record);
-/* The steps in the order in which they were begun. */
-int record_count(const struct record *record);
-void record_at(const struct record *record, int index, const char **step, const char **node);
-/* Put the file aside, as GROUP-init.WORD.json: the next run begins anew. */
-enum baton_err record_retire(struct record *record, const char *word, struct baton_error *error);
+/* Returns the number of recorded steps. record_get_step_and_node_names indexes them in order of
+ * their start. */
+int record_count_steps(const struct record *record);
+void record_get_step_and_node_names(
+    const struct record *record, int index, const char **step, const char **node);
+/* Renames the file of step states to GROUP-init.WORD.json, so that the next setup starts afresh. */
+enum baton_err record_archive_file(
+    struct record *record, const char *word, struct baton_error *error);
 
-/* ---- setup_world.c: the live world, listened to ------------------------------------------ */
+/* ---- setup_world.c: a proxy world that tracks the progress of copies --------------------- */
 
-/* A copy is under way, has come on, or has ended (`progress` NULL). */
+/* Called when a file copy starts, makes progress, or ends (`progress` is NULL). */
 typedef void watch_fn(void *arg, const char *node, const struct progress *progress);
 
-/* `behind` is borrowed. */
-struct world *watch_new(struct world *behind, watch_fn *on_progress, void *arg);
-void watch_free(struct world *world);
+/* Wraps the I/O interface `behind` to report the progress of file copies. `behind` must outlive the
+ * wrapper. */
+struct world *copy_progress_proxy_new(struct world *behind, watch_fn *on_progress, void *arg);
+void copy_progress_proxy_free(struct world *world);
 
-/* ---- the run ------------------------------------------------------------------------------ */
+/* ---- Running the steps -------------------------------------------------------------------- */
 
-struct setup_unit { /* one step on one node */
+struct setup_unit { /* one setup step, applied to one node */
     const struct policy_step *step;
-    int index;        /* POLICY_STEP_INDEX */
-    int node;         /* the first, where the step is for the group */
-    const char *on;   /* the node's name; "" for the group */
-    int number;       /* from 1 */
-    int64_t began_ms; /* of the monotonic clock */
-    char copied[128]; /* what a copy came to */
-    bool planned;     /* a dry run found that it would run */
+    int index;        /* the step's index in the policy, encoded by POLICY_STEP_INDEX */
+    int node;         /* node index; 0 for a step of the whole group */
+    const char *on;   /* node name; "" for a step of the whole group */
+    int number;       /* position among the steps of this setup, from 1 */
+    int64_t began_ms; /* start time on the monotonic clock */
+    char copied[128]; /* bytes and files that the step copied, as text */
+    bool planned;     /* a dry run found that the step would run */
 };
 
-struct setup_end {       /* of a task; texts are malloc'd */
-    bool ended, stopped; /* stopped: by the person, before it ended */
+struct setup_result {    /* result of a step's Lua function; the strings are malloc'd */
+    bool ended, stopped; /* the function has ended; the user interrupted it */
     enum group_outcome outcome;
-    bool broken, shadowed;
+    bool shadowed;
     char *detail, *more;
 };
 
@@ -106,68 +107,79 @@ struct setup {
     const struct config_group *group;
     struct site site;
     struct policy *policy;
-    struct group *state; /* the policy wants one to look at */
+    struct group *state; /* empty group state, which the policy requires */
     struct event_base *base;
     struct event *signals[3];
     struct world *live, *shadow, *world;
     struct record *record;
-    char folder[64];    /* of a dry run, for what ssh keeps; "": none */
-    char *daemon_state; /* the state directory as it is configured */
+    char folder[64];    /* a dry run's temporary directory for ssh; "" if none */
+    char *daemon_state; /* the configured state directory */
     int n_units;
     struct setup_unit *unit;
     struct event *tick;
-    struct setup_unit *now; /* the one that is under way */
-    bool stopped;           /* by a signal */
-    bool finishes;          /* no signal stops what runs now */
-    int done, already;      /* in this run */
-    /* setup_output.c */
-    const struct progress *shown; /* of the copy that is under way; NULL: none is */
+    struct setup_unit *current; /* the running step, or NULL */
+    bool stopped;               /* a signal has requested a stop */
+    bool ignore_signals;        /* signals are ignored for the running step */
+    int done, already;          /* steps done in this run, and found already done */
+    /* Used by setup_output.c: */
+    const struct progress *shown; /* progress of the running copy, or NULL */
     const char *shown_node;
     int reported_percent;
     int64_t drawn_ms;
 };
 
-/* setup.c: may it act: does no daemon control the group, or is it paused? */
-enum baton_err setup_may_act(const struct setup *setup, struct baton_error *error);
+/* Returns BATON_OK if no batond controls the group, or if the group is paused. */
+enum baton_err setup_check_group_not_managed(const struct setup *setup, struct baton_error *error);
 
-/* Let the step have what its run said on that node, if it did. False: the policy has no room. */
-bool setup_remember(struct setup *setup, struct setup_unit *unit, struct baton_error *error);
+enum record_state setup_get_step_state(const struct setup *setup, const struct setup_unit *unit);
+/* Records the state of a step. On failure, prints the error and returns false. */
+bool setup_record_step_state(
+    struct setup *setup, struct setup_unit *unit, enum record_state state, const char *memo,
+    const char *detail);
+/* Returns true if the step with this name, or every step for NULL, is finished on all its nodes. */
+bool setup_are_steps_finished(const struct setup *setup, const char *step);
 
-/* setup_run.c. Exit codes. */
+/* Passes a step's saved undo data, if any, to the policy. Returns false if the data is too
+ * large. */
+bool setup_load_undo_data(struct setup *setup, struct setup_unit *unit, struct baton_error *error);
+
+/* Run the setup steps, or show what they would do. Both functions return the exit code. */
 int setup_run(struct setup *setup);
 int setup_dry_run(struct setup *setup);
-/* Run one task to its end. `end` is the caller's, for setup_end_fini. */
-void setup_task(
-    struct setup *setup, struct setup_unit *unit, enum policy_entry entry, struct setup_end *end);
-void setup_end_fini(struct setup_end *end);
+/* Runs a setup step's Lua function to completion. The caller frees `end` with setup_result_fini. */
+void setup_call_step_function(
+    struct setup *setup, struct setup_unit *unit, enum policy_entry entry,
+    struct setup_result *end);
+void setup_result_fini(struct setup_result *end);
 
-/* setup_undo.c. */
+/* Undoes all recorded steps in reverse order. Returns the exit code. */
 int setup_undo(struct setup *setup);
-/* Undo one step that was begun, and write that down. False: it could not be, which is said. */
-bool setup_take_back(struct setup *setup, struct setup_unit *unit);
+/* Undoes one started step and records that. On failure, prints the error and returns false. */
+bool setup_undo_step(struct setup *setup, struct setup_unit *unit);
 
-/* setup_output.c: a line that a person types, without its end, in `line`. False: none, or stopped.
- */
-bool setup_ask(struct setup *setup, const char *question, char *line, size_t size);
-bool setup_can_ask(const struct setup *setup);
+/* Prints a prompt and reads a line, without its newline. Returns false on EOF or a signal. */
+bool setup_prompt(struct setup *setup, const char *question, char *line, size_t size);
+bool setup_is_interactive(const struct setup *setup);
 
-/* ---- setup_output.c: words, or one JSON object a line ------------------------------------- */
+/* ---- setup_output.c: output as text, or as one JSON object per line ----------------------- */
 
-int64_t setup_output_now_ms(void);
-/* What is about to run: on a terminal only, where its end takes the line's place. */
-void setup_output_begin(struct setup *setup, const struct setup_unit *unit);
-/* `outcome`: "done", "already", "before" (done in an earlier run), "failed", "unknown", "waits",
- * "skipped", "undone", "stays", "plan", "stopped". `more`: lines to stand below it; NULL: none. */
-void setup_output_end(
+int64_t setup_now_ms(void);
+/* Shows a starting step, on a terminal only. The step's result later overwrites the line. */
+void setup_print_step_start(struct setup *setup, const struct setup_unit *unit);
+/* Prints a step's result. `outcome` is "done", "already", "before" (done in an earlier run),
+ * "failed", "unknown", "waits", "skipped", "undone", "stays", "plan" or "stopped". `more` has extra
+ * lines to print below, or is NULL. */
+void setup_print_step_result(
     struct setup *setup, const struct setup_unit *unit, const char *outcome, const char *detail,
     const char *more);
-void setup_output_progress(void *arg, const char *node, const struct progress *progress);
-void setup_output_tick(struct setup *setup); /* each second: also of a copy that stands still */
-/* A sentence of the run itself; with --json nothing. */
-void setup_output_print(const struct setup *setup, const char *format, ...)
+void setup_print_copy_progress(void *arg, const char *node, const struct progress *progress);
+void setup_redraw_progress(struct setup *setup); /* redraws each second, so that a stall shows */
+/* Prints a message that belongs to no single setup step; prints nothing with --json. */
+void setup_print_line(const struct setup *setup, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* The last line: with --json an object. Returns `code`. */
-int setup_output_last(struct setup *setup, int code, const char *word, const char *format, ...)
+/* Prints the final result, as an object with --json. Returns `code`. */
+int setup_print_final_result(
+    struct setup *setup, int code, const char *word, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
 #endif

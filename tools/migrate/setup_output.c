@@ -1,33 +1,23 @@
-/* What `baton init` and `baton migrate` say. */
+/* Output and prompts of `baton init` and `baton migrate`. */
 #include "setup.h"
 
 #include <event2/event.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
 
 #define DRAW_EVERY_MS 200
-#define TELL_PERCENT  10 /* in a pipe a line for each so much */
+#define PERCENT_STEP  10 /* without a terminal, print a copy's progress every 10 % */
 
-int64_t setup_output_now_ms(void)
+int64_t setup_now_ms(void)
 {
     struct timespec now;
 
     clock_gettime(CLOCK_BOOTTIME, &now);
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
-
-static int columns(void)
-{
-    struct winsize size;
-
-    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : 80;
-}
-
-/* ---- A step ------------------------------------------------------------------------------ */
 
 static const struct sign {
     const char *outcome, *fancy, *plain, *colour, *words;
@@ -46,7 +36,7 @@ static const struct sign {
     {"", "·", "", "", ""},
 };
 
-static const struct sign *sign_of(const char *outcome)
+static const struct sign *find_outcome_style(const char *outcome)
 {
     const struct sign *sign = signs;
 
@@ -56,27 +46,28 @@ static const struct sign *sign_of(const char *outcome)
     return sign;
 }
 
-static void print_head(const struct setup *setup, const struct setup_unit *unit, const char *sign)
+static void print_step_heading(
+    const struct setup *setup, const struct setup_unit *unit, const char *sign)
 {
     printf(
         "%s %2d/%d %s%s%s", sign, unit->number, setup->n_units, unit->step->title,
         unit->on[0] != '\0' ? ", " : "", unit->on);
 }
 
-void setup_output_begin(struct setup *setup, const struct setup_unit *unit)
+void setup_print_step_start(struct setup *setup, const struct setup_unit *unit)
 {
     setup->reported_percent = 0;
     setup->drawn_ms = 0;
-    if (setup->args->json || !print_fancy()) {
+    if (setup->args->json || !ansi_is_enabled()) {
         return;
     }
-    printf("\r\033[K%s", print_colour("running"));
-    print_head(setup, unit, "▸");
-    printf("%s …", print_plain());
+    printf("\r\033[K%s", ansi_colour_for_status("running"));
+    print_step_heading(setup, unit, "▸");
+    printf("%s …", ansi_reset());
     fflush(stdout);
 }
 
-static json_t *lines_json(const char *more)
+static json_t *lines_to_json(const char *more)
 {
     json_t *lines = json_array();
     const char *end;
@@ -85,35 +76,32 @@ static json_t *lines_json(const char *more)
     for (; more != NULL && *more != '\0'; more = *end == '\n' ? end + 1 : end) {
         end = strchrnul(more, '\n');
         line = strndup(more, (size_t)(end - more));
-        json_array_append_new(lines, text_json(line));
+        json_array_append_new(lines, text_to_json_string(line));
         free(line);
     }
     return lines;
 }
 
-static void end_as_json(
+static void print_step_json(
     const struct setup *setup, const struct setup_unit *unit, const char *outcome,
     const char *detail, const char *more)
 {
-    json_t *object = json_object();
+    json_t *object = json_pack(
+        "{s:o,s:o,s:o,s:i,s:i,s:s,s:o,s:I}", "step", text_to_json_string(unit->step->name), "title",
+        text_to_json_string(unit->step->title), "node",
+        unit->on[0] != '\0' ? text_to_json_string(unit->on) : json_null(), "number", unit->number,
+        "of", setup->n_units, "outcome", outcome, "detail", text_to_json_string(detail), "took_ms",
+        (json_int_t)(setup_now_ms() - unit->began_ms));
 
-    json_object_set_new(object, "step", text_json(unit->step->name));
-    json_object_set_new(object, "title", text_json(unit->step->title));
-    json_object_set_new(object, "node", unit->on[0] != '\0' ? text_json(unit->on) : json_null());
-    json_object_set_new(object, "number", json_integer(unit->number));
-    json_object_set_new(object, "of", json_integer(setup->n_units));
-    json_object_set_new(object, "outcome", json_string(outcome));
-    json_object_set_new(object, "detail", text_json(detail));
-    json_object_set_new(object, "took_ms", json_integer(setup_output_now_ms() - unit->began_ms));
     if (more != NULL) {
         json_object_set_new(
-            object, strcmp(outcome, "plan") == 0 ? "plan" : "human", lines_json(more));
+            object, strcmp(outcome, "plan") == 0 ? "plan" : "instructions", lines_to_json(more));
     }
     print_json_line(object);
     json_decref(object);
 }
 
-static void print_lines(const char *text)
+static void print_indented_lines(const char *text)
 {
     const char *end;
 
@@ -123,113 +111,114 @@ static void print_lines(const char *text)
     }
 }
 
-/* What a task says that has nothing to say. */
-static bool says_something(const char *detail)
+/* Returns false for result texts such as "done" or "exit 0", which are not worth printing. */
+static bool is_result_text_informative(const char *detail)
 {
     return detail[0] != '\0' && strcmp(detail, "yes") != 0 && strcmp(detail, "done") != 0 &&
            strcmp(detail, "exit 0") != 0;
 }
 
-void setup_output_end(
+void setup_print_step_result(
     struct setup *setup, const struct setup_unit *unit, const char *outcome, const char *detail,
     const char *more)
 {
-    const struct sign *sign = sign_of(outcome);
-    int64_t took_ms = setup_output_now_ms() - unit->began_ms;
+    const struct sign *sign = find_outcome_style(outcome);
+    int64_t took_ms = setup_now_ms() - unit->began_ms;
     const char *words = sign->words;
     char age[64];
 
     if (setup->args->json) {
-        end_as_json(setup, unit, outcome, detail, more);
+        print_step_json(setup, unit, outcome, detail, more);
         return;
     }
-    if (print_fancy()) {
-        printf("\r\033[K%s", print_colour(sign->colour));
-        print_head(setup, unit, sign->fancy);
-        printf("%s", print_plain());
+    if (ansi_is_enabled()) {
+        printf("\r\033[K%s", ansi_colour_for_status(sign->colour));
+        print_step_heading(setup, unit, sign->fancy);
+        printf("%s", ansi_reset());
     } else {
         char plain[16];
 
         words = "";
         snprintf(plain, sizeof plain, "%-11s", sign->plain);
-        print_head(setup, unit, plain);
+        print_step_heading(setup, unit, plain);
     }
     if (words[0] != '\0') {
         printf(": %s", words);
     }
-    if (says_something(detail)) {
+    if (is_result_text_informative(detail)) {
         printf("%s%s", words[0] != '\0' ? ", " : ": ", detail);
     }
     if (unit->copied[0] != '\0') {
         printf(", %s", unit->copied);
     }
     if (took_ms >= 1000 && strcmp(outcome, "waits") != 0) {
-        printf(" (%s)", date_span(took_ms, age, sizeof age));
+        printf(" (%s)", date_format_duration(took_ms, age, sizeof age));
     }
     putchar('\n');
-    print_lines(more);
+    print_indented_lines(more);
     fflush(stdout);
 }
 
-/* ---- A copy ------------------------------------------------------------------------------ */
-
-static void setup_tell_draw(struct setup *setup, const char *node, const struct progress *progress)
+static void draw_copy_progress(
+    struct setup *setup, const char *node, const struct progress *progress)
 {
-    int64_t now_ms = setup_output_now_ms();
+    int64_t now_ms = setup_now_ms();
     char head[64], bar[512];
+    int rows, columns;
 
     if (now_ms - setup->drawn_ms < DRAW_EVERY_MS) {
         return;
     }
     setup->drawn_ms = now_ms;
-    snprintf(head, sizeof head, "▸ %2d/%d %.40s ", setup->now->number, setup->n_units, node);
-    progress_bar(progress, now_ms, columns() - (int)strlen(head), bar, sizeof bar);
+    snprintf(head, sizeof head, "▸ %2d/%d %.40s ", setup->current->number, setup->n_units, node);
+    get_terminal_size(&rows, &columns);
+    progress_format_bar(progress, now_ms, columns - (int)strlen(head), bar, sizeof bar);
     printf("\r\033[K%s%s", head, bar);
     fflush(stdout);
 }
 
-static void tell_percent(struct setup *setup, const char *node, const struct progress *progress)
+static void print_copy_percentage(
+    struct setup *setup, const char *node, const struct progress *progress)
 {
     char words[160];
 
-    if (progress->percent / TELL_PERCENT > setup->reported_percent / TELL_PERCENT) {
+    if (progress->percent / PERCENT_STEP > setup->reported_percent / PERCENT_STEP) {
         setup->reported_percent = progress->percent;
-        progress_words(progress, setup_output_now_ms(), words, sizeof words);
+        progress_format_text(progress, setup_now_ms(), words, sizeof words);
         printf("            %s%s%s\n", node, node[0] != '\0' ? ": " : "", words);
         fflush(stdout);
     }
 }
 
-void setup_output_progress(void *arg, const char *node, const struct progress *progress)
+void setup_print_copy_progress(void *arg, const char *node, const struct progress *progress)
 {
     struct setup *setup = arg;
 
     setup->shown = progress;
     setup->shown_node = node;
-    if (setup->now == NULL || progress == NULL) {
+    if (setup->current == NULL || progress == NULL) {
         return;
     }
-    progress_sum(progress, setup_output_now_ms(), setup->now->copied, sizeof setup->now->copied);
+    progress_format_total(
+        progress, setup_now_ms(), setup->current->copied, sizeof setup->current->copied);
     if (setup->args->json) {
         return;
     }
-    if (print_fancy()) {
-        setup_tell_draw(setup, node, progress);
+    if (ansi_is_enabled()) {
+        draw_copy_progress(setup, node, progress);
     } else {
-        tell_percent(setup, node, progress);
+        print_copy_percentage(setup, node, progress);
     }
 }
 
-void setup_output_tick(struct setup *setup)
+void setup_redraw_progress(struct setup *setup)
 {
-    if (setup->shown != NULL && setup->now != NULL && !setup->args->json && print_fancy()) {
-        setup_tell_draw(setup, setup->shown_node, setup->shown);
+    if (setup->shown != NULL && setup->current != NULL && !setup->args->json && ansi_is_enabled()) {
+        draw_copy_progress(setup, setup->shown_node, setup->shown);
     }
 }
 
-/* ---- Of the run -------------------------------------------------------------------------- */
-
-void setup_output_print(const struct setup *setup, const char *format, ...)
+void setup_print_line(const struct setup *setup, const char *format, ...)
 {
     va_list list;
 
@@ -243,7 +232,8 @@ void setup_output_print(const struct setup *setup, const char *format, ...)
     fflush(stdout);
 }
 
-int setup_output_last(struct setup *setup, int code, const char *word, const char *format, ...)
+int setup_print_final_result(
+    struct setup *setup, int code, const char *word, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX + 256];
     va_list list;
@@ -266,48 +256,43 @@ int setup_output_last(struct setup *setup, int code, const char *word, const cha
         setup->group->name, "steps", setup->n_units, "done", setup->done, "already",
         setup->already);
     if (code == BATON_DONE) {
-        json_object_set_new(object, "text", text_json(text));
+        json_object_set_new(object, "text", text_to_json_string(text));
     } else {
-        json_t *error = json_pack("{s:s}", "code", word);
-
-        json_object_set_new(error, "text", text_json(text));
-        json_object_set_new(object, "error", error);
+        json_object_set_new(
+            object, "error",
+            json_pack("{s:s,s:o}", "code", word, "text", text_to_json_string(text)));
     }
     print_json_line(object);
     json_decref(object);
     return code;
 }
 
-/* ---- Questions ------------------------------------------------------------------------------- */
-
-/* Questions to the person at the terminal. The loop goes on meanwhile, so that a signal ends it. */
-
-bool setup_can_ask(const struct setup *setup)
+bool setup_is_interactive(const struct setup *setup)
 {
     return !setup->args->json && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1;
 }
 
-static void on_readable(evutil_socket_t fd, short what, void *arg)
+static void on_stdin_readable(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     *(bool *)arg = true;
 }
 
-bool setup_ask(struct setup *setup, const char *question, char *line, size_t size)
+bool setup_prompt(struct setup *setup, const char *question, char *line, size_t size)
 {
     bool readable = false;
     struct event *event =
-        event_new(setup->base, STDIN_FILENO, EV_READ | EV_PERSIST, on_readable, &readable);
+        event_new(setup->base, STDIN_FILENO, EV_READ | EV_PERSIST, on_stdin_readable, &readable);
     ssize_t got = -1;
 
     printf("%s", question);
     fflush(stdout);
-    if (event_add(event, NULL) == 0) {
+    if (event_add(event, NULL) == 0) { /* wait in the event loop, so that a signal ends the wait */
         while (!readable && !setup->stopped) {
             event_base_loop(setup->base, EVLOOP_ONCE);
         }
-        /* A terminal gives whole lines. */
+        /* A terminal delivers whole lines, so one read is enough. */
         got = readable ? read(STDIN_FILENO, line, size - 1) : -1;
     }
     event_free(event);

@@ -1,4 +1,4 @@
-/* What has been done of a set-up, in a file. */
+/* Keeps the state of each step of `baton init` or `baton migrate` in a JSON file. */
 #include "setup.h"
 
 #include "base/date.h"
@@ -14,14 +14,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FILE_BYTES_MAX ((size_t)16 << 20) /* what hundreds of steps have said for their undo */
+#define FILE_BYTES_MAX ((size_t)16 << 20) /* room for the undo data of hundreds of steps */
 
 struct record {
     char directory[PATH_MAX], file[PATH_MAX];
-    const char *name; /* the last part of `file` */
-    int folder;       /* `directory`, through which all files are opened; -1: there is none yet */
+    const char *name; /* base name of `file` */
+    int folder;       /* descriptor of `directory` for openat; -1 if it does not exist */
     int lock;
-    json_t *all, *steps; /* `steps` is in `all` */
+    json_t *all, *steps; /* the setup state file as JSON, and its array of steps */
 };
 
 static const char *const state_names[] = {
@@ -30,25 +30,25 @@ static const char *const state_names[] = {
     [RECORD_SKIPPED] = "skipped", [RECORD_UNDONE] = "undone",
 };
 
-/* ---- Steps ------------------------------------------------------------------------------- */
-
-static json_t *setup_record_find(const struct record *record, const char *step, const char *node)
+static json_t *find_recorded_step(const struct record *record, const char *step, const char *node)
 {
-    json_t *one;
+    json_t *entry;
     size_t i;
 
-    json_array_foreach(record->steps, i, one)
+    json_array_foreach(record->steps, i, entry)
     {
-        if (strcmp(text_at(one, "step"), step) == 0 && strcmp(text_at(one, "node"), node) == 0) {
-            return one;
+        if (strcmp(text_at(entry, "step"), step) == 0 &&
+            strcmp(text_at(entry, "node"), node) == 0) {
+            return entry;
         }
     }
     return NULL;
 }
 
-enum record_state record_state(const struct record *record, const char *step, const char *node)
+enum record_state record_get_step_state(
+    const struct record *record, const char *step, const char *node)
 {
-    const char *name = text_at(setup_record_find(record, step, node), "state");
+    const char *name = text_at(find_recorded_step(record, step, node), "state");
     size_t i;
 
     for (i = 0; i < sizeof state_names / sizeof state_names[0]; i++) {
@@ -59,76 +59,53 @@ enum record_state record_state(const struct record *record, const char *step, co
     return RECORD_NONE;
 }
 
-const char *record_memo(const struct record *record, const char *step, const char *node)
+const char *record_get_undo_data(const struct record *record, const char *step, const char *node)
 {
-    return json_string_value(json_object_get(setup_record_find(record, step, node), "memo"));
+    return json_string_value(json_object_get(find_recorded_step(record, step, node), "memo"));
 }
 
-const char *record_time(const struct record *record, const char *step, const char *node)
+const char *record_get_step_time(const struct record *record, const char *step, const char *node)
 {
-    return text_at(setup_record_find(record, step, node), "time");
+    return text_at(find_recorded_step(record, step, node), "time");
 }
 
-bool record_is_empty(const struct record *record)
-{
-    return json_array_size(record->steps) == 0;
-}
-
-int record_count(const struct record *record)
+int record_count_steps(const struct record *record)
 {
     return (int)json_array_size(record->steps);
 }
 
-void record_at(const struct record *record, int index, const char **step, const char **node)
+void record_get_step_and_node_names(
+    const struct record *record, int index, const char **step, const char **node)
 {
-    const json_t *one = json_array_get(record->steps, (size_t)index);
+    const json_t *entry = json_array_get(record->steps, (size_t)index);
 
-    *step = text_at(one, "step");
-    *node = text_at(one, "node");
+    *step = text_at(entry, "step");
+    *node = text_at(entry, "node");
 }
 
-/* ---- The file ---------------------------------------------------------------------------- */
-
-static bool write_whole_record(int fd, const char *text, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, text, len);
-
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n <= 0) {
-            return false;
-        }
-        text += n;
-        len -= (size_t)n;
-    }
-    return true;
-}
-
-static enum baton_err save(struct record *record, struct baton_error *error)
+static enum baton_err save_record(struct record *record, struct baton_error *error)
 {
     char *text = json_dumps(record->all, JSON_INDENT(1) | JSON_PRESERVE_ORDER);
-    char beside[PATH_MAX + 8];
+    char temporary[PATH_MAX + 8];
     bool ok = false;
     int fd, why;
 
-    snprintf(beside, sizeof beside, "%s.new", record->name);
-    fd =
-        openat(record->folder, beside, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+    snprintf(temporary, sizeof temporary, "%s.new", record->name);
+    fd = openat(
+        record->folder, temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd >= 0) {
-        ok = write_whole_record(fd, text, strlen(text)) && write_whole_record(fd, "\n", 1) &&
-             fsync(fd) == 0;
+        ok =
+            save_write_all(fd, text, strlen(text)) && save_write_all(fd, "\n", 1) && fsync(fd) == 0;
         why = errno;
         ok = close(fd) == 0 && ok;
         errno = why;
     }
-    ok = ok && renameat(record->folder, beside, record->folder, record->name) == 0 &&
+    ok = ok && renameat(record->folder, temporary, record->folder, record->name) == 0 &&
          fsync(record->folder) == 0;
     free(text);
     if (!ok) {
         why = errno;
-        unlinkat(record->folder, beside, 0);
+        unlinkat(record->folder, temporary, 0);
         return baton_fail(
             error, BATON_IO, "%s: can't record what has been done: %s", record->file,
             strerror(why));
@@ -136,54 +113,57 @@ static enum baton_err save(struct record *record, struct baton_error *error)
     return BATON_OK;
 }
 
-static json_t *time_now(void)
+static json_t *current_time_to_json(void)
 {
     char text[DATE_SIZE];
 
-    return json_string(date_text(time(NULL) * INT64_C(1000), false, text));
+    return json_string(date_format(time(NULL) * INT64_C(1000), false, text));
 }
 
-/* --undo goes by the order of the begins. */
-static void begin_anew(struct record *record, json_t *one)
+/* Moves a restarted setup step to the end of the list, because --undo relies on the start order.
+ * Drops the step's old undo data. */
+static void move_step_to_end(struct record *record, json_t *entry)
 {
     size_t at = 0;
 
-    while (json_array_get(record->steps, at) != one) {
+    while (json_array_get(record->steps, at) != entry) {
         at++;
     }
-    json_incref(one);
+    json_incref(entry);
     json_array_remove(record->steps, at);
-    json_object_del(one, "memo");
-    json_array_append_new(record->steps, one);
+    json_object_del(entry, "memo");
+    json_array_append_new(record->steps, entry);
 }
 
-enum baton_err record_put(
+enum baton_err record_set_step_state(
     struct record *record, const char *step, const char *node, enum record_state state,
     const char *memo, const char *detail, struct baton_error *error)
 {
-    json_t *one = setup_record_find(record, step, node), *old;
+    json_t *entry = find_recorded_step(record, step, node), *old;
     json_t *memo_text = memo != NULL ? json_string(memo) : NULL;
     enum baton_err err;
 
     if (memo != NULL && memo_text == NULL) {
         return baton_fail(
-            error, BATON_INVALID, "step %s: the data for its undo is not UTF-8", step);
+            error, BATON_INVALID, "setup step %s: the data saved for undoing it is not UTF-8",
+            step);
     }
     old = json_deep_copy(record->steps);
-    if (one == NULL) {
-        one = json_pack("{s:s,s:s}", "step", step, "node", node);
-        json_array_append_new(record->steps, one);
-    } else if (state == RECORD_RUNNING && record_state(record, step, node) == RECORD_UNDONE) {
-        begin_anew(record, one);
+    if (entry == NULL) {
+        entry = json_pack("{s:s,s:s}", "step", step, "node", node);
+        json_array_append_new(record->steps, entry);
+    } else if (
+        state == RECORD_RUNNING && record_get_step_state(record, step, node) == RECORD_UNDONE) {
+        move_step_to_end(record, entry);
     }
-    json_object_set_new(one, "state", json_string(state_names[state]));
+    json_object_set_new(entry, "state", json_string(state_names[state]));
     if (memo_text != NULL) {
-        json_object_set_new(one, "memo", memo_text);
+        json_object_set_new(entry, "memo", memo_text);
     }
-    json_object_set_new(one, "detail", text_json(detail != NULL ? detail : ""));
-    json_object_set_new(one, "time", time_now());
-    err = save(record, error);
-    if (err != BATON_OK) { /* what is in memory is what is in the file */
+    json_object_set_new(entry, "detail", text_to_json_string(detail != NULL ? detail : ""));
+    json_object_set_new(entry, "time", current_time_to_json());
+    err = save_record(record, error);
+    if (err != BATON_OK) { /* roll back, so that memory matches the file */
         json_object_set(record->all, "steps", old);
         record->steps = json_object_get(record->all, "steps");
     }
@@ -191,7 +171,8 @@ enum baton_err record_put(
     return err;
 }
 
-enum baton_err record_retire(struct record *record, const char *word, struct baton_error *error)
+enum baton_err record_archive_file(
+    struct record *record, const char *word, struct baton_error *error)
 {
     char aside[PATH_MAX + 32];
 
@@ -201,27 +182,26 @@ enum baton_err record_retire(struct record *record, const char *word, struct bat
     if ((renameat(record->folder, record->name, record->folder, aside) != 0 && errno != ENOENT) ||
         fsync(record->folder) != 0) {
         return baton_fail(
-            error, BATON_IO, "%s: can't be put aside: %s", record->file, strerror(errno));
+            error, BATON_IO, "%s: can't be renamed: %s", record->file, strerror(errno));
     }
     json_array_clear(record->steps);
     return BATON_OK;
 }
 
-/* ---- Open and close ---------------------------------------------------------------------- */
-
-/* -1 with errno. A link of the daemon's user must not lead root to a folder of somebody else. */
-static int open_state(const struct record *record, const char *state_directory, bool make)
+/* Opens the state directory, or returns -1 and sets errno. A symbolic link planted by batond's user
+ * must not lead root to another user's directory. */
+static int open_state_directory(const struct record *record, const char *state_directory, bool make)
 {
-    uid_t owner = trust_path_owner(record->directory, TRUST_NO_USER);
+    uid_t owner = trust_find_untrusted_path_owner(record->directory, TRUST_NO_USER);
     struct owner_saved saved;
     struct stat st;
     int fd = -1;
 
-    if (owner_enter(record->directory, TRUST_NO_USER, &saved) &&
+    if (owner_impersonate_path_owner(record->directory, TRUST_NO_USER, &saved) &&
         (!make || mkdir(state_directory, 0700) == 0 || errno == EEXIST)) {
         fd = open(state_directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
     }
-    owner_leave(&saved);
+    owner_end_impersonation(&saved);
     if (fd >= 0 && owner != 0 && (fstat(fd, &st) != 0 || st.st_uid != owner)) {
         close(fd);
         errno = EACCES;
@@ -230,10 +210,10 @@ static int open_state(const struct record *record, const char *state_directory, 
     return fd;
 }
 
-static enum baton_err open_folder(
+static enum baton_err open_record_directory(
     struct record *record, const char *state_directory, bool make, struct baton_error *error)
 {
-    int state = open_state(record, state_directory, make), why;
+    int state = open_state_directory(record, state_directory, make), why;
     struct stat st;
 
     if (state >= 0 && (!make || mkdirat(state, RECORD_FOLDER, 0700) == 0 || errno == EEXIST)) {
@@ -249,19 +229,19 @@ static enum baton_err open_folder(
                    ? BATON_OK
                    : baton_fail(
                          error, BATON_IO, "%s: can't be %s: %s", record->directory,
-                         make ? "made" : "read", strerror(why));
+                         make ? "created" : "read", strerror(why));
     }
     if (fstat(record->folder, &st) != 0 || st.st_uid != geteuid() || (st.st_mode & 022) != 0) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s: another user can change these records, and an undo runs what they say. If they "
-            "are right: chown -R %u %s; chmod 700 %s",
+            "%s: another user can change these records, and an undo executes their contents. If "
+            "you trust them: chown -R %u %s; chmod 700 %s",
             record->directory, (unsigned)geteuid(), record->directory, record->directory);
     }
     return BATON_OK;
 }
 
-static enum baton_err lock(struct record *record, struct baton_error *error)
+static enum baton_err lock_record_directory(struct record *record, struct baton_error *error)
 {
     char path[PATH_MAX + 8];
 
@@ -270,17 +250,18 @@ static enum baton_err lock(struct record *record, struct baton_error *error)
     if (record->lock < 0) {
         return baton_fail(error, BATON_IO, "%s: %s", path, strerror(errno));
     }
-    /* Unlike one of flock(), this lock ends with the process, whatever children it leaves. */
+    /* Unlike an flock() lock, a lockf() lock ends with the process, even if children remain. */
     if (lockf(record->lock, F_TLOCK, 0) != 0) {
         return baton_fail(
             error, BATON_REFUSED,
-            "another baton init or migrate runs on this machine (it holds %s); wait for its end",
+            "another baton init or migrate runs on this machine (it holds %s); wait until it has "
+            "finished",
             path);
     }
     return BATON_OK;
 }
 
-static enum baton_err read_file(
+static enum baton_err read_record_file(
     struct record *record, const char *group, const char *setup, struct baton_error *error)
 {
     json_error_t why;
@@ -297,22 +278,23 @@ static enum baton_err read_file(
         if (record->all == NULL) {
             return baton_fail(
                 error, BATON_INVALID,
-                "%s:%d: %s. This file records what has been done: repair it, or put it aside to "
-                "begin anew",
+                "%s:%d: %s. This file records the completed steps: repair it, or rename it to "
+                "start from scratch",
                 record->file, why.line, why.text);
         }
     }
     record->steps = json_object_get(record->all, "steps");
     if (!json_is_array(record->steps) || strcmp(text_at(record->all, "setup"), setup) != 0) {
         return baton_fail(
-            error, BATON_INVALID, "%s: is not a record of baton %s; put it aside to begin anew",
-            record->file, setup);
+            error, BATON_INVALID,
+            "%s: is not a record of baton %s; rename it to start from scratch", record->file,
+            setup);
     }
     return BATON_OK;
 }
 
 enum baton_err record_open(
-    const char *state_directory, const char *group, const char *setup, bool only_look,
+    const char *state_directory, const char *group, const char *setup, bool read_only,
     struct record **out, struct baton_error *error)
 {
     struct record *record = calloc(1, sizeof *record);
@@ -324,16 +306,16 @@ enum baton_err record_open(
     n = (size_t)snprintf(
         record->file, sizeof record->file, "%s/%s-%s.json", record->directory, group, setup);
     if (n >= sizeof record->file) {
-        err = baton_fail(error, BATON_LIMIT, "%s: this folder's name is too long", state_directory);
+        err = baton_fail(error, BATON_LIMIT, "%s: the directory name is too long", state_directory);
     } else {
         record->name = strrchr(record->file, '/') + 1;
-        err = open_folder(record, state_directory, !only_look, error);
+        err = open_record_directory(record, state_directory, !read_only, error);
     }
-    if (err == BATON_OK && !only_look) {
-        err = lock(record, error);
+    if (err == BATON_OK && !read_only) {
+        err = lock_record_directory(record, error);
     }
     if (err == BATON_OK) {
-        err = read_file(record, group, setup, error);
+        err = read_record_file(record, group, setup, error);
     }
     if (err != BATON_OK) {
         record_close(record);
@@ -358,7 +340,7 @@ void record_close(struct record *record)
     free(record);
 }
 
-const char *record_file(const struct record *record)
+const char *record_get_file_path(const struct record *record)
 {
     return record->file;
 }

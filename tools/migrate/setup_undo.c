@@ -1,14 +1,15 @@
-/* The way back: what was done, in reverse order. */
+/* --undo of `baton init` and `baton migrate`: undoes the recorded steps in reverse order. */
 #include "setup.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-struct name { /* of an entry of the record */
+struct name { /* identifies a recorded setup step: step name and node name */
     char step[GROUP_NAME_MAX], node[GROUP_NAME_MAX];
 };
 
-static struct setup_unit *find_unit(const struct setup *setup, const char *step, const char *node)
+static struct setup_unit *find_step_on_node(
+    const struct setup *setup, const char *step, const char *node)
 {
     int i;
 
@@ -20,12 +21,12 @@ static struct setup_unit *find_unit(const struct setup *setup, const char *step,
     return NULL;
 }
 
-/* It was to be so only until a later step, and that one has been made. */
-static bool has_passed(const struct setup *setup, const struct setup_unit *unit)
+/* Returns true if a temporary step, such as a stop, was reversed by its later `undo_until` step. */
+static bool is_temporary_step_reversed(const struct setup *setup, const struct setup_unit *unit)
 {
     for (int i = 0; unit->step->undo_until != NULL && i < setup->n_units; i++) {
         const struct setup_unit *later = &setup->unit[i];
-        enum record_state state = record_state(setup->record, later->step->name, later->on);
+        enum record_state state = setup_get_step_state(setup, later);
 
         if (strcmp(later->step->name, unit->step->undo_until) == 0) {
             return state != RECORD_NONE && state != RECORD_FAILED;
@@ -34,56 +35,44 @@ static bool has_passed(const struct setup *setup, const struct setup_unit *unit)
     return false;
 }
 
-/* Nothing of it can, or need, be taken back. */
-static const char *why_it_stays(
+/* Returns the reason why a step can't or need not be undone, or NULL if it must be undone. */
+static const char *get_no_undo_reason(
     const struct setup *setup, const struct setup_unit *unit, enum record_state state)
 {
     if (state == RECORD_ALREADY) {
         return "Baton did not change it";
     } else if (state == RECORD_SKIPPED || state == RECORD_WAITS) {
-        return "it was not done";
-    } else if (unit->step->human != NULL) {
+        return "the step was not done";
+    } else if (unit->step->instructions != NULL) {
         return "done by hand: undo it by hand, if you want that";
     } else if (!unit->step->has_undo) {
         return "this step has no undo";
-    } else if (has_passed(setup, unit)) {
+    } else if (is_temporary_step_reversed(setup, unit)) {
         return "its effect was temporary";
     }
     return NULL;
 }
 
-static bool put_undone(struct setup *setup, struct setup_unit *unit, const char *detail)
+bool setup_undo_step(struct setup *setup, struct setup_unit *unit)
 {
     struct baton_error error = {0};
-
-    if (record_put(
-            setup->record, unit->step->name, unit->on, RECORD_UNDONE, NULL, detail, &error) !=
-        BATON_OK) {
-        setup_output_end(setup, unit, "failed", error.text, NULL);
-        return false;
-    }
-    return true;
-}
-
-bool setup_take_back(struct setup *setup, struct setup_unit *unit)
-{
-    struct baton_error error = {0};
-    struct setup_end end;
+    struct setup_result end;
     bool ok = false;
 
-    unit->began_ms = setup_output_now_ms();
+    unit->began_ms = setup_now_ms();
     unit->copied[0] = '\0';
-    setup_output_begin(setup, unit);
-    if (!setup_remember(setup, unit, &error) || setup_may_act(setup, &error) != BATON_OK) {
-        setup_output_end(setup, unit, "failed", error.text, NULL);
+    setup_print_step_start(setup, unit);
+    if (!setup_load_undo_data(setup, unit, &error) ||
+        setup_check_group_not_managed(setup, &error) != BATON_OK) {
+        setup_print_step_result(setup, unit, "failed", error.text, NULL);
         return false;
     }
-    setup_task(setup, unit, POLICY_STEP_UNDO, &end);
+    setup_call_step_function(setup, unit, POLICY_STEP_UNDO, &end);
     if (end.outcome == GROUP_OK) {
-        ok = put_undone(setup, unit, end.detail);
+        ok = setup_record_step_state(setup, unit, RECORD_UNDONE, NULL, end.detail);
     }
     if (end.outcome != GROUP_OK || ok) {
-        setup_output_end(
+        setup_print_step_result(
             setup, unit,
             ok            ? "undone"
             : end.stopped ? "stopped"
@@ -91,47 +80,48 @@ bool setup_take_back(struct setup *setup, struct setup_unit *unit)
             end.detail, NULL);
     }
     setup->done += ok;
-    setup_end_fini(&end);
+    setup_result_fini(&end);
     return ok;
 }
 
-/* False: it ends here. */
-static bool take_back(struct setup *setup, const char *step, const char *node)
+/* Undoes one recorded step, if it needs that. Returns false if the undo must stop. */
+static bool undo_recorded_step(struct setup *setup, const char *step, const char *node)
 {
-    struct setup_unit *unit = find_unit(setup, step, node);
-    enum record_state state = record_state(setup->record, step, node);
+    struct setup_unit *unit = find_step_on_node(setup, step, node);
+    enum record_state state = record_get_step_state(setup->record, step, node);
     const char *why;
 
     if (state == RECORD_UNDONE) {
         return true;
     }
     if (unit == NULL) {
-        setup_output_print(
-            setup, "  the policy has no step %s%s%s any more: it stays", step,
+        setup_print_line(
+            setup, "  step %s%s%s is not undone: the policy no longer has it", step,
             node[0] != '\0' ? " on " : "", node);
         return true;
     }
-    unit->began_ms = setup_output_now_ms();
-    why = why_it_stays(setup, unit, state);
+    unit->began_ms = setup_now_ms();
+    why = get_no_undo_reason(setup, unit, state);
     if (why != NULL) {
-        setup_output_end(setup, unit, "stays", why, NULL);
-        return setup->args->dry_run || put_undone(setup, unit, why);
+        setup_print_step_result(setup, unit, "stays", why, NULL);
+        return setup->args->dry_run ||
+               setup_record_step_state(setup, unit, RECORD_UNDONE, NULL, why);
     }
     if (setup->args->dry_run) {
-        setup_output_end(setup, unit, "plan", "would be undone", NULL);
+        setup_print_step_result(setup, unit, "plan", "would be undone", NULL);
         return true;
     }
-    return setup_take_back(setup, unit);
+    return setup_undo_step(setup, unit);
 }
 
-static bool was_done(enum record_state state)
+static bool was_step_executed(enum record_state state)
 {
     return state == RECORD_RUNNING || state == RECORD_DONE || state == RECORD_FAILED;
 }
 
-/* What was done on one server can be taken back only there. After a change of names or priorities
- * the step is another server's: all would seem taken back, and the data would stay behind. */
-static bool has_moved(const struct setup *setup, const struct name *name)
+/* Returns true if a recorded step now applies to another server, after a change of names or
+ * priorities. An undo there would appear to succeed, but leave the data on the original server. */
+static bool is_step_now_for_other_node(const struct setup *setup, const struct name *name)
 {
     bool elsewhere = false;
     int i;
@@ -144,20 +134,25 @@ static bool has_moved(const struct setup *setup, const struct name *name)
             elsewhere = true;
         }
     }
-    return elsewhere && was_done(record_state(setup->record, name->step, name->node));
+    return elsewhere &&
+           was_step_executed(record_get_step_state(setup->record, name->step, name->node));
 }
 
-/* All was so before, as this monitor's record says: another one has the record of who did it. */
-static bool is_of_another(const struct setup *setup, const struct name *names, int count)
+/* Returns true if this machine found all undoable setup steps already done, which means that
+ * another controller ran them and has their undo data. */
+static bool was_done_by_other_controller(
+    const struct setup *setup, const struct name *names, int count)
 {
     bool already = false;
     int i;
 
     for (i = 0; i < count; i++) {
-        const struct setup_unit *unit = find_unit(setup, names[i].step, names[i].node);
-        enum record_state state = record_state(setup->record, names[i].step, names[i].node);
+        const struct setup_unit *unit = find_step_on_node(setup, names[i].step, names[i].node);
+        enum record_state state =
+            record_get_step_state(setup->record, names[i].step, names[i].node);
 
-        if ((was_done(state) || state == RECORD_UNDONE) && (unit == NULL || unit->step->has_undo)) {
+        if ((was_step_executed(state) || state == RECORD_UNDONE) &&
+            (unit == NULL || unit->step->has_undo)) {
             return false;
         }
         already = already || (state == RECORD_ALREADY && unit != NULL && unit->step->has_undo);
@@ -165,13 +160,13 @@ static bool is_of_another(const struct setup *setup, const struct name *names, i
     return already;
 }
 
-/* Cut off, or refused half-way, an undo may leave nobody who serves: what a stop was to hold until
- * is done again. */
-static void serve_on(struct setup *setup)
+/* Runs again the step that starts the service (the last `undo_until` step), because an interrupted
+ * or failed undo may leave the service stopped. */
+static void restart_service_after_undo(struct setup *setup)
 {
     struct setup_unit *starts = NULL;
     struct baton_error error = {0};
-    struct setup_end end;
+    struct setup_result end;
 
     for (int i = 0; i < setup->n_units; i++) {
         const char *until = setup->unit[i].step->undo_until;
@@ -180,72 +175,74 @@ static void serve_on(struct setup *setup)
             starts = strcmp(setup->unit[j].step->name, until) == 0 ? &setup->unit[j] : starts;
         }
     }
-    if (starts == NULL || setup->args->dry_run || setup_may_act(setup, &error) != BATON_OK ||
-        record_state(setup->record, starts->step->name, starts->on) == RECORD_NONE ||
-        !setup_remember(setup, starts, &error)) {
+    if (starts == NULL || setup->args->dry_run ||
+        setup_check_group_not_managed(setup, &error) != BATON_OK ||
+        setup_get_step_state(setup, starts) == RECORD_NONE ||
+        !setup_load_undo_data(setup, starts, &error)) {
         return;
     }
     setup->stopped = false;
-    setup->finishes = true;
-    starts->began_ms = setup_output_now_ms();
-    setup_task(setup, starts, POLICY_STEP_RUN, &end);
-    setup_output_end(setup, starts, end.outcome == GROUP_OK ? "done" : "failed", end.detail, NULL);
-    setup_end_fini(&end);
-    setup->finishes = false;
+    setup->ignore_signals = true;
+    starts->began_ms = setup_now_ms();
+    setup_call_step_function(setup, starts, POLICY_STEP_RUN, &end);
+    setup_print_step_result(
+        setup, starts, end.outcome == GROUP_OK ? "done" : "failed", end.detail, NULL);
+    setup_result_fini(&end);
+    setup->ignore_signals = false;
 }
 
 int setup_undo(struct setup *setup)
 {
-    int count = record_count(setup->record), i;
+    int count = record_count_steps(setup->record), i;
     struct name *names = calloc((size_t)count + 1, sizeof *names);
     struct baton_error error = {0};
     bool ok = true;
 
-    for (i = 0; i < count; i++) { /* the order is taken now: the record may change it */
+    for (i = 0; i < count; i++) { /* copy the list, because undoing a step may reorder it */
         const char *step, *node;
 
-        record_at(setup->record, i, &step, &node);
+        record_get_step_and_node_names(setup->record, i, &step, &node);
         snprintf(names[i].step, sizeof names[i].step, "%s", step);
         snprintf(names[i].node, sizeof names[i].node, "%s", node);
     }
     for (i = 0; i < count; i++) {
-        if (has_moved(setup, &names[i])) {
-            char on[GROUP_NAME_MAX];
-
-            snprintf(on, sizeof on, "%s", names[i].node);
-            free(names);
-            return setup_output_last(
+        if (is_step_now_for_other_node(setup, &names[i])) {
+            int code = setup_print_final_result(
                 setup, BATON_NO, "refused",
-                "nothing is taken back: this was done on %s, and by the configuration other "
-                "servers have its place now. Set names and priorities as they were then, take it "
-                "back, and change them after",
-                on);
+                "nothing is undone: a step ran on %s, but the configuration now assigns it to "
+                "another server. Restore the old node names and priorities, run the undo, and then "
+                "change them again",
+                names[i].node);
+
+            free(names);
+            return code;
         }
     }
-    if (is_of_another(setup, names, count)) {
+    if (was_done_by_other_controller(setup, names, count)) {
         free(names);
-        return setup_output_last(
+        return setup_print_final_result(
             setup, BATON_NO, "refused",
-            "nothing is taken back: every step was already done when this monitor began, so it has "
-            "no record of what was done. The data stay where they are");
+            "nothing is undone: every step was already done when the setup first ran on this "
+            "controller, so it has no record of what was done. The data stay where they are");
     }
     for (i = count - 1; i >= 0 && ok && !setup->stopped; i--) {
-        ok = take_back(setup, names[i].step, names[i].node);
+        ok = undo_recorded_step(setup, names[i].step, names[i].node);
     }
     free(names);
     if (!ok || setup->stopped) {
-        serve_on(setup);
-        return setup_output_last(
-            setup, BATON_NO, "refused", "not all is taken back. To go on: baton %s %s --undo",
+        restart_service_after_undo(setup);
+        return setup_print_final_result(
+            setup, BATON_NO, "refused", "the undo is incomplete. To continue: baton %s %s --undo",
             setup->name, setup->group->name);
     }
     if (setup->args->dry_run) {
-        return setup_output_last(setup, BATON_DONE, "", "Nothing was changed.");
+        return setup_print_final_result(setup, BATON_DONE, "", "Nothing was changed.");
     }
-    if (record_retire(setup->record, "undone", &error) != BATON_OK) {
-        return setup_output_last(setup, BATON_NO, baton_err_name(error.code), "%s", error.text);
+    if (record_archive_file(setup->record, "undone", &error) != BATON_OK) {
+        return setup_print_final_result(
+            setup, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    return setup_output_last(
+    return setup_print_final_result(
         setup, BATON_DONE, "",
         "Everything that can be undone is undone; data that was copied stays where "
         "it is.");

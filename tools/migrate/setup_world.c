@@ -1,5 +1,5 @@
-/* The live world, where copies are listened to: exec requests that say by `progress` how their
- * output tells how far they are get an ear. All else goes through as it is. */
+/* Wraps the I/O interface to track the progress of file copies. Parses the output of exec requests
+ * whose `progress` is set, and forwards all other requests unchanged. */
 #include "engine/world_proxy.h"
 #include "setup.h"
 
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <utlist.h>
 
-struct watched { /* one copy */
+struct watched { /* a running file copy whose progress is tracked */
     struct watch *watch;
     uint64_t id;
     char *node;
@@ -18,97 +18,90 @@ struct watched { /* one copy */
 };
 
 struct watch {
-    struct world_proxy front; /* first: a struct world * is a struct watch * */
+    struct world_proxy front; /* must be first: struct world * is cast to struct watch * */
     watch_fn *on_progress;
     void *arg;
     struct watched *list;
 };
 
-static struct watch *watch_of(struct world *world)
-{
-    return (struct watch *)world;
-}
-
-static void watched_free(struct watched *watched)
+static void free_tracked_copy(struct watched *watched)
 {
     DL_DELETE(watched->watch->list, watched);
     free(watched->node);
     free(watched);
 }
 
-static void on_heard(void *arg, const char *out, size_t len)
+static void on_copy_output(void *arg, const char *out, size_t len)
 {
     struct watched *watched = arg;
     struct watch *watch = watched->watch;
 
-    progress_feed(&watched->progress, out, len, setup_output_now_ms());
+    progress_parse_copy_output(&watched->progress, out, len, setup_now_ms());
     watch->on_progress(watch->arg, watched->node, &watched->progress);
 }
 
-static void on_setup_world_done(void *arg, uint64_t request, const struct world_result *result)
+static void on_copy_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct watched *watched = arg, ended = *watched;
 
     ended.watch->on_progress(ended.watch->arg, watched->node, NULL);
-    watched_free(watched);
+    free_tracked_copy(watched);
     ended.done(ended.arg, request, result);
 }
 
-static uint64_t setup_world_start(
+static uint64_t start_request_with_progress(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct watch *watch = watch_of(world);
+    struct watch *watch = (struct watch *)world;
     struct world_request copy = *request;
     struct watched *watched;
 
     if (request->kind != WORLD_EXEC || request->u.exec.progress == NULL ||
-        request->u.exec.heard != NULL) {
-        return world_start(watch->front.behind, request, done, arg);
+        request->u.exec.on_output != NULL) {
+        return world_start_io_request(watch->front.behind, request, done, arg);
     }
     watched = calloc(1, sizeof *watched);
     watched->node = strdup(request->u.exec.node != NULL ? request->u.exec.node : "");
     watched->watch = watch;
     watched->done = done;
     watched->arg = arg;
-    progress_init(&watched->progress, request->u.exec.progress, setup_output_now_ms());
+    progress_init(&watched->progress, request->u.exec.progress, setup_now_ms());
     DL_APPEND(watch->list, watched);
-    copy.u.exec.heard = on_heard;
-    copy.u.exec.heard_arg = watched;
-    watched->id = world_start(watch->front.behind, &copy, on_setup_world_done, watched);
+    copy.u.exec.on_output = on_copy_output;
+    copy.u.exec.output_arg = watched;
+    watched->id = world_start_io_request(watch->front.behind, &copy, on_copy_done, watched);
     watch->on_progress(watch->arg, watched->node, &watched->progress);
     return watched->id;
 }
 
-static void setup_world_cancel(struct world *world, uint64_t request)
+static void cancel_request_with_progress(struct world *world, uint64_t request)
 {
-    struct watch *watch = watch_of(world);
+    struct watch *watch = (struct watch *)world;
     struct watched *watched;
 
-    world_cancel(watch->front.behind, request);
+    world_cancel_io_request(watch->front.behind, request);
     DL_SEARCH_SCALAR(watch->list, watched, id, request);
     if (watched != NULL) {
         watch->on_progress(watch->arg, watched->node, NULL);
-        watched_free(watched);
+        free_tracked_copy(watched);
     }
 }
 
-/* ---- Birth and death --------------------------------------------------------------------- */
-
-struct world *watch_new(struct world *behind, watch_fn *on_progress, void *arg)
+struct world *copy_progress_proxy_new(struct world *behind, watch_fn *on_progress, void *arg)
 {
     struct watch *watch = calloc(1, sizeof *watch);
 
     world_proxy_init(&watch->front, behind);
-    watch->front.ops.start = setup_world_start;
-    watch->front.ops.cancel = setup_world_cancel;
+    watch->front.ops.start = start_request_with_progress;
+    watch->front.ops.cancel = cancel_request_with_progress;
     watch->on_progress = on_progress;
     watch->arg = arg;
     return &watch->front.world;
 }
 
-void watch_free(struct world *world)
+void copy_progress_proxy_free(struct world *world)
 {
-    struct watch *watch = world != NULL ? watch_of(world) : NULL;
+    struct watch *watch = (struct watch *)world;
 
     if (watch == NULL) {
         return;
@@ -116,8 +109,8 @@ void watch_free(struct world *world)
     while (watch->list != NULL) {
         struct watched *watched = watch->list;
 
-        world_cancel(watch->front.behind, watched->id);
-        watched_free(watched);
+        world_cancel_io_request(watch->front.behind, watched->id);
+        free_tracked_copy(watched);
     }
     free(watch);
 }

@@ -1,5 +1,5 @@
-# Alerts for Baton. "critical" is worth waking somebody; "warning" is for the day; "info" needs no action.
-# Each says what to look at first. The groups of Baton are in the label "group".
+# Alert rules for Baton. "critical" should page somebody, "warning" can wait for office hours, and "info" needs no
+# action. Each description gives the first steps. The label "group" is the name of the Baton group.
 groups:
   - name: baton
     rules:
@@ -11,7 +11,7 @@ groups:
           summary: "{{ $labels.group }}: no server is active"
           description: >-
             The service is down or impaired for 30 s, and a failover has not ended it.
-            Look: baton status {{ $labels.group }}. What it waits for: baton why {{ $labels.group }}.
+            See baton status {{ $labels.group }}. To see what Baton waits for: baton why {{ $labels.group }}.
 
       - alert: BatonBlocked
         expr: baton_group_blocked == 1
@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: a standby ran the service"
           description: >-
-            Baton stops it by itself. Find out who started the service there, by hand or at boot:
+            Baton stops that instance automatically. Find out who started the service there, by hand or at boot:
             baton history {{ $labels.group }} --since 30m. Only Baton may start it.
 
       - alert: BatonDaemonDown
@@ -38,18 +38,18 @@ groups:
         annotations:
           summary: "batond on {{ $labels.instance }} does not answer"
           description: >-
-            With a Baton on every node, this server stops serving and another one takes over.
+            In peer mode, this server stops serving and another one takes over.
             With one controller, the service runs on, but nothing moves it if its server fails.
-            Look: systemctl status batond; journalctl -u batond.
+            See systemctl status batond; journalctl -u batond.
 
-      - alert: BatonHandoverFailed
-        expr: increase(baton_handovers_total{end=~"cancelled|failed"}[15m]) > 0
+      - alert: BatonMoveFailed
+        expr: increase(baton_moves_total{result=~"cancelled|failed"}[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.group }}: a {{ $labels.kind }} was {{ $labels.end }}"
+          summary: "{{ $labels.group }}: a {{ $labels.kind }} was {{ $labels.result }}"
           description: >-
-            The step that did not work, and what it said, is in baton history {{ $labels.group }} --since 30m.
-            Repair it before the next move needs it; baton preflight {{ $labels.group }} looks at all of it.
+            The failed step and its error are in baton history {{ $labels.group }} --since 30m.
+            Repair the cause before the next move; baton preflight {{ $labels.group }} checks all prerequisites.
 
       - alert: BatonStartFailed
         expr: time() - baton_start_failure_timestamp_seconds < 900
@@ -64,34 +64,34 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.group }}: {{ $labels.resource }} on {{ $labels.node }} is in state {{ $labels.state }}"
-          description: "It has been for 5 minutes. Its last status is in baton status {{ $labels.group }}."
+          description: "The resource has been in that state for 5 minutes. Its last status is in baton status {{ $labels.group }}."
 
       - alert: BatonFailedOver
-        expr: increase(baton_handovers_total{kind="failover",end="completed"}[15m]) > 0
+        expr: increase(baton_moves_total{kind="failover",result="completed"}[15m]) > 0
         labels: { severity: info }
         annotations:
           summary: "{{ $labels.group }} has failed over"
           description: >-
             The service runs on another server. Why: baton history {{ $labels.group }} --since 30m.
-            Look after the server that failed: until it is healthy, there is one standby fewer.
+            Repair the server that failed: until it is healthy, there is one standby fewer.
 
       - alert: BatonMovesOften
-        expr: baton_group_moves >= 3
+        expr: baton_group_recent_failovers >= 3
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.group }} has moved {{ $value }} times within a day"
           description: >-
             After each move, Baton waits longer before it leaves a server that serves.
-            Find out what fails on each server alike: baton history {{ $labels.group }} --since 1d.
+            Find out what fails on all servers: baton history {{ $labels.group }} --since 1d.
 
       - alert: BatonNoStandby
-        expr: sum without (node, state) (baton_node_state{state="Standby"}) == 0 and baton_handover_running == 0
+        expr: sum without (node, state) (baton_node_state{state="Standby"}) == 0 and baton_move_running == 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.group }} has no standby"
           description: >-
-            If its server fails now, there is nowhere to go. Why the others are unhealthy:
+            If the active server fails now, no other can take over. Why the others are unhealthy:
             baton status {{ $labels.group }}.
 
       - alert: BatonPaused
@@ -120,24 +120,24 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: {{ $value }} readiness checks fail"
           description: >-
-            A move would find something missing. baton preflight {{ $labels.group }} says what, and what to type.
+            A failover may fail. baton preflight {{ $labels.group }} shows the failing checks, and how to fix them.
 
-      - alert: BatonCertificateEnds
+      - alert: BatonCertificateExpires
         expr: baton_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.group }}: a certificate on {{ $labels.instance }} ends within 30 days"
+          summary: "{{ $labels.group }}: a certificate on {{ $labels.instance }} expires within 30 days"
           description: >-
             Connections that need it will fail then. baton check {{ $labels.group }} says which one, and how to renew it.
 
-      - alert: BatonLeaseStoreSilent
+      - alert: BatonEtcdUnreachable
         expr: increase(baton_lease_renewals_total{outcome="fail"}[5m]) > 3 or baton_failsafe == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.group }}: the lease store does not answer {{ $labels.instance }}"
+          summary: "{{ $labels.group }}: etcd does not answer {{ $labels.instance }}"
           description: >-
-            Without it the active node serves only as long as all other servers consent, and nothing moves.
-            Look at etcd: etcdctl endpoint health --cluster; then baton status {{ $labels.group }}.
+            Without etcd the active node serves only as long as all other servers consent, and nothing moves.
+            Check etcd: etcdctl endpoint health --cluster; then baton status {{ $labels.group }}.
 
       - alert: BatonControllerCutOff
         expr: baton_controller_lease == 0
@@ -146,17 +146,17 @@ groups:
         annotations:
           summary: "the controller on {{ $labels.instance }} can't reach etcd, and watches no group"
           description: >-
-            The others watch its groups, unless they are cut off, too: then nothing is moved.
-            Look at etcd: etcdctl endpoint health --cluster; then baton status there.
+            The other controllers watch its groups, unless they are cut off, too: then nothing is moved.
+            Check etcd: etcdctl endpoint health --cluster; then run baton status on that controller.
 
-      - alert: BatonPeerSilent
+      - alert: BatonPeerUnreachable
         expr: baton_peer_alive == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.group }}: the Baton of {{ $labels.node }} does not report"
+          summary: "{{ $labels.group }}: batond on {{ $labels.node }} is not reporting"
           description: >-
-            That server can't take the service over. Look there: systemctl status batond.
+            That server can't take the service over. On that server, run: systemctl status batond.
 
       - alert: BatonJournal
         expr: increase(baton_journal_errors_total[10m]) > 0
@@ -164,7 +164,7 @@ groups:
         annotations:
           summary: "batond on {{ $labels.instance }} can't write its journal"
           description: >-
-            Without it no group moves. Make room on the disk of the state directory (df /var/lib/baton).
+            Without the journal no group moves. Make room on the disk of the state directory (df /var/lib/baton).
 
       - alert: BatonProbeSlow
         expr: >-
@@ -174,15 +174,15 @@ groups:
         annotations:
           summary: "{{ $labels.group }}: {{ $labels.probe }} on {{ $labels.node }} takes {{ $value | humanizeDuration }}"
           description: >-
-            One of ten probes takes longer than 3 s. Soon they will time out and count as failed: look at the
-            load of {{ $labels.node }} and at the network.
+            One of ten probes takes longer than 3 s. Soon they will time out and count as failed: check the
+            load of {{ $labels.node }} and the network.
 
       - alert: BatonPolicyMemory
         expr: baton_lua_memory_bytes > 0.9 * baton_lua_memory_max_bytes
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The policy of {{ $labels.group }} has nearly all the memory that it may have"
+          summary: "The policy of {{ $labels.group }} is near its memory limit"
           description: >-
-            At its cap it is stopped and the group holds. Look for a table that grows in the policy, or give it
-            more: memory= of the policy in baton.xml.
+            At the limit the policy is stopped and the group is blocked. Look for a growing table in the policy,
+            or raise the limit: memory= of the policy in baton.xml.

@@ -1,13 +1,13 @@
-# Prometheus: a part of /etc/prometheus/prometheus.yml.
+# Merge this fragment into /etc/prometheus/prometheus.yml.
 rule_files:
-  - baton-rules.yml # prometheus-rules.yml of this folder
+  - baton-rules.yml # a copy of prometheus-rules.yml
 
 scrape_configs:
   - job_name: baton
     scheme: https
     authorization:
-      credentials_file: /etc/prometheus/baton.token # baton token add prometheus --role observer
+      credentials_file: /etc/prometheus/baton.token # create it with: baton token add prometheus --role observer
     tls_config:
-      ca_file: /etc/prometheus/baton.pem # the API's certificate, or who signed it
+      ca_file: /etc/prometheus/baton.pem # the API's certificate, or its CA
     static_configs:
-      - targets: ["monitor.example.org:7443"] # each batond, where there is one on every server
+      - targets: ["controller.example.org:7443"] # in peer mode, list the batond of every node

@@ -1,4 +1,4 @@
-# What systemd needs to know: units, the user, its folders, and what that user may do.
+# Installs the systemd units, the definitions of Baton's users and directories, and the polkit rule.
 set(BATON_UNIT_DIR lib/systemd/system CACHE PATH "where the units of systemd are installed")
 foreach(unit batond.service baton-guardian.service baton-runner.service)
   configure_file(${unit}.in ${unit} @ONLY)

@@ -1,4 +1,4 @@
-/* Listening with TLS, and the life of all of it. */
+/* Creates, reconfigures and frees the HTTP API, and runs its TLS listener. */
 #include "api/http/internal.h"
 
 #include "base/embed.h"
@@ -15,8 +15,9 @@
 
 static const struct timeval tick_every = {1, 0};
 
-/* Each connection's buffers. Never NULL: evhttp would make some without TLS. */
-static struct bufferevent *on_connection(struct event_base *base, void *arg)
+/* Creates a connection's bufferevent. Must not return NULL, or evhttp would fall back to plain
+ * TCP. */
+static struct bufferevent *create_tls_bufferevent(struct event_base *base, void *arg)
 {
     struct api *api = arg;
     SSL *ssl = SSL_new(api->tls);
@@ -25,13 +26,11 @@ static struct bufferevent *on_connection(struct event_base *base, void *arg)
 
     assert(stream != NULL);
     bufferevent_openssl_set_allow_dirty_shutdown(stream, 1);
-    api_visit_begin(api, ssl, stream);
+    api_conn_register(api, ssl, stream);
     return stream;
 }
 
-/* ---- Listening -------------------------------------------------------------------------- */
-
-static void name_files(struct api *api)
+static void set_certificate_paths(struct api *api)
 {
     const struct config_api *config = api->config;
 
@@ -52,28 +51,28 @@ static bool load_tls(struct api *api, char *why, size_t size)
     SSL_CTX *tls;
 
     if (api->config->certificate == NULL &&
-        !api_certificate(api->certificate, api->key, api->config->address, why, size)) {
+        !api_ensure_certificate(api->certificate, api->key, api->config->address, why, size)) {
         return false;
     }
-    tls = tls_server(&files, why, size);
+    tls = tls_create_server_context(&files, why, size);
     if (tls == NULL) {
         return false;
     }
     if (files.ca != NULL) {
-        SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, api_visit_verify);
+        SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, api_conn_record_certificate_error);
     }
     SSL_CTX_free(api->tls);
     api->tls = tls;
     return true;
 }
 
-void api_listener_rests(struct evconnlistener *listener, void *unused)
+void api_disable_listener_on_error(struct evconnlistener *listener, void *unused)
 {
     (void)unused;
     evconnlistener_disable(listener);
 }
 
-static bool api_listen_on(struct api *api, char *why, size_t size)
+static bool bind_tls_listener(struct api *api, char *why, size_t size)
 {
     const struct config_api *config = api->config;
     char to[sizeof api->bound_to];
@@ -90,61 +89,61 @@ static bool api_listen_on(struct api *api, char *why, size_t size)
         snprintf(why, size, "can't listen on %s: %s", to, strerror(errno));
         return false;
     }
-    evconnlistener_set_error_cb(evhttp_bound_socket_get_listener(api->bound), api_listener_rests);
-    /* Those that are accepted have it from here: an answer is two writes, and the second one would
-     * wait for the client's delayed acknowledgement of the first. */
+    evconnlistener_set_error_cb(
+        evhttp_bound_socket_get_listener(api->bound), api_disable_listener_on_error);
+    /* Accepted sockets inherit TCP_NODELAY. A response takes two writes, and Nagle's algorithm
+     * would hold the second until the client's delayed ACK of the first. */
     setsockopt(
         evhttp_bound_socket_get_fd(api->bound), IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     snprintf(api->bound_to, sizeof api->bound_to, "%s", to);
     return true;
 }
 
-/* Again each second until it listens; what is wrong is said when it is new. */
-static void try_to_listen(struct api *api)
+/* Tries to load the TLS certificate and to listen. Runs each second until it succeeds, and logs an
+ * error only if it differs from the previous one. */
+static void try_start_tls_listener(struct api *api)
 {
-    char why[sizeof api->why] = "", text[sizeof api->why + 128];
+    char why[sizeof api->why] = "";
 
     if (api->bound == NULL && load_tls(api, why, sizeof why)) {
-        api_listen_on(api, why, sizeof why);
+        bind_tls_listener(api, why, sizeof why);
     }
     if (why[0] != '\0' && strcmp(why, api->why) != 0) {
-        snprintf(
-            text, sizeof text,
-            "no API and no web page: %s; trying again. Check <api> in the configuration", why);
-        control_say(api->control, WORLD_WARNING, text);
+        control_log(
+            api->control, WORLD_WARNING,
+            "the API and the web page are unavailable: %s; trying again. Check <api> in the "
+            "configuration",
+            why);
     } else if (why[0] == '\0' && api->why[0] != '\0') {
-        snprintf(text, sizeof text, "the API listens on %s", api->bound_to);
-        control_say(api->control, WORLD_INFO, text);
+        control_log(api->control, WORLD_INFO, "the API listens on %s", api->bound_to);
     }
     snprintf(api->why, sizeof api->why, "%s", why);
 }
 
-static void on_tick(evutil_socket_t fd, short what, void *arg)
+static void on_housekeeping_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct api *api = arg;
 
     (void)fd;
     (void)what;
     if (api->bound == NULL && api->config->enabled) {
-        try_to_listen(api);
+        try_start_tls_listener(api);
     }
-    api_socket_tick(api->socket);
-    api_visits_tick(api);
-    api_streams_tick(api->streams);
-    api_scrapes_tick(api);
+    api_socket_enable_listener(api->socket);
+    api_close_idle_connections(api);
+    api_streams_send_heartbeat(api->streams);
+    api_free_metrics_scrapes(api, false);
 }
 
-/* ---- The calls -------------------------------------------------------------------------- */
-
-struct evhttp *api_server_new(struct api *api)
+struct evhttp *api_create_http_server(struct api *api)
 {
     struct evhttp *http = evhttp_new(api->control->setup.base);
 
-    evhttp_set_gencb(http, api_route, api);
+    evhttp_set_gencb(http, api_route_request, api);
     evhttp_set_max_headers_size(http, API_HEADERS_MAX);
     evhttp_set_max_body_size(http, 2 * (ssize_t)API_BODY_MAX);
     evhttp_set_timeout(http, API_IDLE_MS / 1000);
-    evhttp_set_allowed_methods(http, 0xffff); /* those that no path has are refused by route.c */
+    evhttp_set_allowed_methods(http, 0xffff); /* accept all HTTP methods; route.c checks */
     return http;
 }
 
@@ -155,12 +154,11 @@ enum baton_err api_new(
 
     api->control = control;
     api->directory = strdup(setup->state_directory);
-    api->http = api_server_new(api);
-    api->tick = event_new(setup->base, -1, EV_PERSIST, on_tick, api);
-    api->rate_limits = api_rate_limits_new();
-    api->keys = api_keys_new(api->directory);
+    api->http = api_create_http_server(api);
+    api->tick = event_new(setup->base, -1, EV_PERSIST, on_housekeeping_timer, api);
+    api->keys = api_idempotency_keys_new(api->directory);
     api->streams = api_streams_new(api);
-    evhttp_set_bevcb(api->http, on_connection, api);
+    evhttp_set_bevcb(api->http, create_tls_bufferevent, api);
     if (api_socket_open(api, setup->socket, error) != BATON_OK) {
         return error->code;
     }
@@ -175,7 +173,7 @@ void api_configure(struct api *api, const struct config_api *config)
 
     api->config = config;
     api->tls_error[0] = '\0';
-    name_files(api);
+    set_certificate_paths(api);
     if (!config->enabled) {
         if (api->bound != NULL) {
             evhttp_del_accept_socket(api->http, api->bound);
@@ -184,19 +182,19 @@ void api_configure(struct api *api, const struct config_api *config)
         return;
     }
     if (api->bound == NULL) {
-        try_to_listen(api);
+        try_start_tls_listener(api);
         return;
     }
-    /* A bad new certificate leaves the old one in use. */
+    /* If the new certificate can't be loaded, the old one stays in use. */
     if (!load_tls(api, api->tls_error, sizeof api->tls_error)) {
-        control_say(api->control, WORLD_WARNING, api->tls_error);
+        control_log(api->control, WORLD_WARNING, "%s", api->tls_error);
     }
-    if (!api_listen_on(api, why, sizeof why)) {
-        try_to_listen(api);
+    if (!bind_tls_listener(api, why, sizeof why)) {
+        try_start_tls_listener(api);
     }
 }
 
-const char *api_error(const struct api *api)
+const char *api_get_listener_error_text(const struct api *api)
 {
     return api->config->enabled && api->bound == NULL ? api->why : api->tls_error;
 }
@@ -206,22 +204,21 @@ void api_free(struct api *api)
     if (api == NULL) {
         return;
     }
-    api_calls_free(api);
+    api_free_clients(api);
     api_streams_free(api->streams);
-    api_scrapes_free(api);
+    api_free_metrics_scrapes(api, true);
     api_socket_free(api->socket);
     evhttp_free(api->http);
-    api_visits_free(api);
+    api_detach_connections(api);
     event_free(api->tick);
     SSL_CTX_free(api->tls);
-    free(api->rate_limits);
-    api_keys_free(api->keys);
+    api_idempotency_keys_free(api->keys);
     free(api->directory);
     free(api);
 }
 
-/* SHA-256 of the certificate in use, "AB:CD:…" as browsers show it; null if there is none. */
-static json_t *format_fingerprint(const struct api *api)
+/* Returns the certificate's SHA-256 fingerprint as "AB:CD:…", or JSON null if none is loaded. */
+static json_t *certificate_fingerprint_to_json(const struct api *api)
 {
     const X509 *certificate = api->tls != NULL ? SSL_CTX_get0_certificate(api->tls) : NULL;
     unsigned char sum[EVP_MAX_MD_SIZE];
@@ -234,22 +231,20 @@ static json_t *format_fingerprint(const struct api *api)
                : json_null();
 }
 
-json_t *api_describe(const struct api *api)
+json_t *api_listener_status_to_json(const struct api *api)
 {
     return json_pack(
         "{s:b,s:s,s:i,s:s,s:o,s:o,s:i,s:i}", "listens", api->bound != NULL, "address",
         api->config->address, "port", api->config->port, "certificate", api->certificate,
-        "fingerprint", format_fingerprint(api), "error",
-        api->why[0] != '\0' ? text_json(api->why) : json_null(), "clients", api->n_visits,
-        "streams", api_streams_count(api->streams));
+        "fingerprint", certificate_fingerprint_to_json(api), "error",
+        control_json_optional_text(api->why), "clients", api->n_connections, "streams",
+        api_streams_count(api->streams));
 }
-
-/* ---- Its description ------------------------------------------------------------------------- */
 
 EMBED_TEXT(api_text, BATON_OPENAPI);
 
-void api_description(struct control_client *client, const struct command *command)
+void api_serve_openapi(struct control_client *client, const struct command *command)
 {
     (void)command;
-    api_answer_bytes(client->request, 200, "application/json", api_text, strlen(api_text));
+    api_send_bytes(client->request, 200, "application/json", api_text, strlen(api_text));
 }

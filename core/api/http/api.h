@@ -1,17 +1,16 @@
-/* The way in: HTTP on the UNIX socket and by TLS, with the same requests; and the web page.
+/* The HTTP server: serves the same requests on the UNIX socket and over TLS, and the web page.
  *
- * It decides nothing: a command that is refused is refused by the group, with the group's words. It
- * finds out who asks. On the UNIX socket the kernel says so (SO_PEERCRED): root and the daemon's
- * own user may act, others may look. By TLS a bearer token (tokens.h) or a client certificate does,
- * with the role observer or operator; there it is bounded how often somebody asks, and an action
- * needs a reason. The journal has each action with who and from where.
+ * This layer authenticates the caller; only the group decides whether to refuse a command. On the
+ * UNIX socket the caller is identified by SO_PEERCRED: root and the daemon's own user are
+ * operators, and other users are observers. Over TLS a bearer token (tokens.h) or a client
+ * certificate determines the role, requests are rate-limited, and each action needs a reason. The
+ * journal records each action with its caller and origin.
  *
- * The paths are described by openapi.json, which it serves. `GET /v1/events` is a stream of
- * server-sent events (WHATWG HTML, 9.2): what happens, and the state of groups.
+ * openapi.json, which is served too, describes the paths. `GET /v1/events` is a stream of
+ * server-sent events (WHATWG HTML, 9.2) with the records and state changes of groups.
  *
- * It is never what a service hangs on: where its port is taken or its certificate is bad, that is
- * logged, tried again, and all else goes on.
- */
+ * Failover never depends on the TLS listener: if its port is in use or its certificate is invalid,
+ * the error is logged, the listener is retried, and the daemon keeps running. */
 #ifndef BATON_API_HTTP_API_H
 #define BATON_API_HTTP_API_H
 
@@ -20,26 +19,25 @@
 
 struct api;
 
-/* Listen as `setup` says; errors as of control_new. */
+/* Creates the HTTP server and starts listening. Returns the same errors as control_new. */
 enum baton_err api_new(
     struct control *control, const struct control_setup *setup, struct baton_error *error);
-void api_free(struct api *api); /* NULL is fine */
+void api_free(struct api *api); /* accepts NULL */
 
-/* Another configuration, or new certificates in the same files. Connections go on where they may.
- */
+/* Applies a new configuration and reloads the certificate files. Open connections are kept. */
 void api_configure(struct api *api, const struct config_api *config);
-/* Why the configured address or certificate is not in use; "": both are. */
-const char *api_error(const struct api *api);
+/* Returns why the configured address or certificate is not in use, or "" if both are. */
+const char *api_get_listener_error_text(const struct api *api);
 
-/* There is one more controller; and one less, whose listeners are let go. */
-void api_added(struct api *api, const struct controller *controller);
-void api_removed(struct api *api, const struct controller *controller);
+/* Register and unregister a controller. Unregistering closes the event streams of its group. */
+void api_start_publishing_group(struct api *api, const struct controller *controller);
+void api_stop_publishing_group(struct api *api, const struct controller *controller);
 
-/* Something happened: told to who listens for events. */
-void api_news(
-    struct api *api, const struct controller *controller, const struct group_record *news);
+/* Queues a group's event record for delivery to the subscribers of server-sent events. */
+void api_publish_record(
+    struct api *api, const struct controller *controller, const struct group_record *record);
 
-/* {"address","port","certificate":FILE,"error":TEXT|null,"clients":N,"streams":N} */
-json_t *api_describe(const struct api *api);
+/* Returns the state of the TLS listener as JSON: address, certificate, error and client counts. */
+json_t *api_listener_status_to_json(const struct api *api);
 
 #endif

@@ -1,5 +1,5 @@
-/* A certificate of our own, for those who bring none: TLS from the first minute. It is signed by
- * itself, so clients are given it, or its fingerprint, by another way (baton token list). */
+/* Generates a self-signed certificate if none is configured, so that TLS works without setup.
+ * Clients must get the certificate or its fingerprint out of band (baton token list). */
 #include "api/http/internal.h"
 
 #include "system/certificate.h"
@@ -15,14 +15,12 @@
 
 #define YEARS 10
 
-/* ---- Whom it names ---------------------------------------------------------------------- */
-
 struct alt_names {
-    char text[4096]; /* "DNS:localhost,IP:127.0.0.1," */
+    char text[4096]; /* subject alternative names: "DNS:localhost,IP:127.0.0.1," */
     size_t len;
 };
 
-/* Once; one that finds no room is left out. */
+/* Appends a subject alternative name, unless it is a duplicate or does not fit. */
 static void add_certificate_name(struct alt_names *names, const char *kind, const char *name)
 {
     char item[300];
@@ -35,8 +33,9 @@ static void add_certificate_name(struct alt_names *names, const char *kind, cons
     }
 }
 
-/* Its own name, and that with the domain, which /etc/hosts has: no name server is asked. */
-static void add_host(struct alt_names *names)
+/* Adds the host name and its fully qualified forms from /etc/hosts to the certificate's names. Does
+ * not query DNS. */
+static void add_host_names(struct alt_names *names)
 {
     char host[256] = "localhost", space[2048];
     struct hostent entry, *found;
@@ -59,7 +58,7 @@ static void add_host(struct alt_names *names)
     endhostent();
 }
 
-static void add_addresses(struct alt_names *names)
+static void add_interface_addresses(struct alt_names *names)
 {
     struct ifaddrs *all = NULL;
     const struct ifaddrs *one;
@@ -72,7 +71,7 @@ static void add_addresses(struct alt_names *names)
                         : family == AF_INET6 ? sizeof(struct sockaddr_in6)
                                              : 0;
 
-        /* Nobody comes from afar by one that needs its interface named: fe80::1%eth0. */
+        /* Skip link-local addresses such as fe80::1%eth0: remote clients can't use them. */
         if (len != 0 &&
             getnameinfo(one->ifa_addr, len, text, sizeof text, NULL, 0, NI_NUMERICHOST) == 0 &&
             strchr(text, '%') == NULL) {
@@ -82,21 +81,20 @@ static void add_addresses(struct alt_names *names)
     freeifaddrs(all);
 }
 
-/* All by which somebody may come, now or once <api> says another address. */
-static void name_all(struct alt_names *names, const char *address)
+/* Collects all names and addresses of this machine, so that the certificate stays valid if the
+ * address in <api> changes. */
+static void collect_alt_names(struct alt_names *names, const char *address)
 {
     add_certificate_name(names, "DNS", "localhost");
     add_certificate_name(names, "IP", "127.0.0.1");
     add_certificate_name(names, "IP", "::1");
-    if (strspn(address, "0.:") < strlen(address)) { /* not that for all of them */
+    if (strspn(address, "0.:") < strlen(address)) { /* skip the wildcard address */
         add_certificate_name(names, "IP", address);
     }
-    add_host(names);
-    add_addresses(names);
+    add_host_names(names);
+    add_interface_addresses(names);
     names->text[names->len - 1] = '\0';
 }
-
-/* ---- The certificate -------------------------------------------------------------------- */
 
 static X509 *make_certificate(EVP_PKEY *key, const char *address)
 {
@@ -104,15 +102,16 @@ static X509 *make_certificate(EVP_PKEY *key, const char *address)
     struct alt_names names = {"", 0};
     X509_NAME *name;
 
-    name_all(&names, address);
+    collect_alt_names(&names, address);
     name = X509_get_subject_name(certificate);
     if (X509_set_version(certificate, X509_VERSION_3) != 1 ||
-        !certificate_set_term(certificate, 365 * YEARS) ||
+        !certificate_set_serial_and_dates(certificate, 365 * YEARS) ||
         X509_NAME_add_entry_by_txt(
             name, "CN", MBSTRING_UTF8, (const unsigned char *)"Baton", -1, -1, 0) != 1 ||
         X509_set_issuer_name(certificate, name) != 1 || X509_set_pubkey(certificate, key) != 1 ||
-        !certificate_extend(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE") ||
-        !certificate_extend(certificate, certificate, NID_subject_alt_name, names.text) ||
+        !certificate_add_extension(
+            certificate, certificate, NID_basic_constraints, "critical,CA:TRUE") ||
+        !certificate_add_extension(certificate, certificate, NID_subject_alt_name, names.text) ||
         X509_sign(certificate, key, EVP_sha256()) == 0) {
         X509_free(certificate);
         return NULL;
@@ -120,7 +119,7 @@ static X509 *make_certificate(EVP_PKEY *key, const char *address)
     return certificate;
 }
 
-bool api_certificate(
+bool api_ensure_certificate(
     const char *certificate_file, const char *key_file, const char *address, char *why, size_t size)
 {
     EVP_PKEY *key;

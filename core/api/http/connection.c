@@ -1,5 +1,7 @@
-/* Connections: how many there are, how long each may take, how often an address may ask. */
+/* Limits the TLS connections: their number, their timeouts, and the request rate per caller. */
 #include "api/http/internal.h"
+
+#include "base/text.h"
 
 #include <event2/bufferevent_ssl.h>
 #include <event2/listener.h>
@@ -10,22 +12,21 @@
 #include <sys/socket.h>
 #include <utlist.h>
 
-struct api_visit {
-    struct api *api; /* NULL: it has ended before */
+struct api_conn {
+    struct api *api; /* NULL if the API was freed before the connection */
     struct bufferevent *stream;
-    int64_t
-        until_ms; /* by then a whole request must have come; INT64_MAX: we are the ones to speak */
-    int64_t quiet_ms; /* since then it has said nothing, and nothing was said to it */
-    bool asked, known;
-    long certificate; /* what is wrong with the client's */
-    struct api_visit *prev, *next;
+    int64_t until_ms; /* deadline for the next request; INT64_MAX while a response is pending */
+    int64_t idle_since_ms; /* when the connection was opened or last got a response */
+    bool has_request, authenticated;
+    long certificate; /* X509_V_OK, or the client certificate's verification error */
+    struct api_conn *prev, *next;
 };
 
-/* ---- A connection ----------------------------------------------------------------------- */
+/* ---- Connections ------------------------------------------------------------------------- */
 
-/* Nobody is let in while there are too many, and nobody who is in is sent home for it at once: a
- * crowd that says nothing must not push out who is about to. */
-static void listen_while(struct api *api, bool room)
+/* Enables or disables the listener. At the connection limit, accepting stops instead of evicting a
+ * connection, so that a flood of idle connections can't push out a client that is about to send. */
+static void set_listener_enabled(struct api *api, bool room)
 {
     struct evconnlistener *listener =
         api->bound != NULL ? evhttp_bound_socket_get_listener(api->bound) : NULL;
@@ -37,10 +38,12 @@ static void listen_while(struct api *api, bool room)
     }
 }
 
-/* The connection is freed: libevent frees the SSL last. `visit` is NULL for those of others. */
-static void on_free(void *parent, void *visit, CRYPTO_EX_DATA *ad, int index, long argl, void *argp)
+/* Frees a connection's state when libevent frees its SSL object, which it does last. `conn` is NULL
+ * for SSL objects that do not belong to the API. */
+static void free_connection_on_ssl_free(
+    void *parent, void *conn, CRYPTO_EX_DATA *ad, int index, long argl, void *argp)
 {
-    struct api_visit *gone = visit;
+    struct api_conn *gone = conn;
 
     (void)parent;
     (void)ad;
@@ -48,41 +51,41 @@ static void on_free(void *parent, void *visit, CRYPTO_EX_DATA *ad, int index, lo
     (void)argl;
     (void)argp;
     if (gone != NULL && gone->api != NULL) {
-        DL_DELETE(gone->api->visits, gone);
-        if (gone->api->n_visits-- == API_VISITS_MAX) {
-            listen_while(gone->api, true);
+        DL_DELETE(gone->api->connections, gone);
+        if (gone->api->n_connections-- == API_CONNECTIONS_MAX) {
+            set_listener_enabled(gone->api, true);
         }
     }
     free(gone);
 }
 
-static int visit_index(void)
+static int get_ssl_data_index(void)
 {
     static int index = -1;
 
     if (index < 0) {
-        index = SSL_get_ex_new_index(0, NULL, NULL, NULL, on_free);
+        index = SSL_get_ex_new_index(0, NULL, NULL, NULL, free_connection_on_ssl_free);
     }
     return index;
 }
 
-static int64_t now_of(const struct api *api)
+static int64_t get_now_ms(const struct api *api)
 {
     return world_now_ms(api->control->setup.world);
 }
 
-/* evhttp sees the end of the connection then, and frees all that it has of it. Whoever was too slow
- * with the first request hears so, past evhttp, which has said nothing to them yet. */
-static void send_home(struct api_visit *visit)
+/* Shuts down a timed-out connection; evhttp then sees EOF and frees it. A client that has not
+ * completed its first request gets a 408, written directly because evhttp has sent nothing yet. */
+static void close_timed_out_connection(struct api_conn *conn)
 {
     static const char slow[] = "HTTP/1.1 408 Request Timeout\r\nContent-Type: "
                                "application/json\r\nConnection: close\r\n\r\n"
                                "{\"ok\":false,\"error\":{\"code\":\"timeout\",\"text\":\"the "
                                "request did not come in time\"}}";
-    SSL *ssl = bufferevent_openssl_get_ssl(visit->stream);
-    evutil_socket_t fd = bufferevent_getfd(visit->stream);
+    SSL *ssl = bufferevent_openssl_get_ssl(conn->stream);
+    evutil_socket_t fd = bufferevent_getfd(conn->stream);
 
-    if (fd >= 0 && !visit->asked && SSL_is_init_finished(ssl)) {
+    if (fd >= 0 && !conn->has_request && SSL_is_init_finished(ssl)) {
         SSL_write(ssl, slow, sizeof slow - 1);
         SSL_shutdown(ssl);
         ERR_clear_error();
@@ -90,138 +93,125 @@ static void send_home(struct api_visit *visit)
     if (fd >= 0) {
         shutdown(fd, SHUT_RDWR);
     }
-    visit->until_ms = INT64_MAX;
+    conn->until_ms = INT64_MAX;
 }
 
-void api_visit_begin(struct api *api, SSL *ssl, struct bufferevent *stream)
+void api_conn_register(struct api *api, SSL *ssl, struct bufferevent *stream)
 {
-    struct api_visit *visit = calloc(1, sizeof *visit);
+    struct api_conn *conn = calloc(1, sizeof *conn);
 
-    SSL_set_ex_data(ssl, visit_index(), visit);
-    visit->api = api;
-    visit->stream = stream;
-    visit->quiet_ms = now_of(api);
-    visit->until_ms = visit->quiet_ms + API_PATIENCE_MS;
-    DL_APPEND(api->visits, visit);
-    if (++api->n_visits == API_VISITS_MAX) {
-        listen_while(api, false);
+    SSL_set_ex_data(ssl, get_ssl_data_index(), conn);
+    conn->api = api;
+    conn->stream = stream;
+    conn->idle_since_ms = get_now_ms(api);
+    conn->until_ms = conn->idle_since_ms + API_REQUEST_MS;
+    DL_APPEND(api->connections, conn);
+    if (++api->n_connections == API_CONNECTIONS_MAX) {
+        set_listener_enabled(api, false);
     }
 }
 
-struct api_visit *api_visit_of(struct evhttp_request *request)
+/* Returns the TLS connection of a request; NULL if it is closed, or for the UNIX socket. */
+static struct api_conn *find_request_connection(struct evhttp_request *request)
 {
     struct evhttp_connection *connection = evhttp_request_get_connection(request);
     SSL *ssl = connection == NULL
                    ? NULL
                    : bufferevent_openssl_get_ssl(evhttp_connection_get_bufferevent(connection));
 
-    return ssl == NULL ? NULL : SSL_get_ex_data(ssl, visit_index());
+    return ssl == NULL ? NULL : SSL_get_ex_data(ssl, get_ssl_data_index());
 }
 
-void api_visit_asked(struct api_visit *visit)
+void api_conn_clear_idle_deadline(struct evhttp_request *request)
 {
-    if (visit != NULL) {
-        visit->asked = true;
-        visit->until_ms = INT64_MAX;
+    struct api_conn *conn = find_request_connection(request);
+
+    if (conn != NULL) {
+        conn->has_request = true;
+        conn->until_ms = INT64_MAX;
     }
 }
 
-void api_visit_known(struct api_visit *visit)
+void api_conn_set_authenticated(struct evhttp_request *request)
 {
-    if (visit != NULL) {
-        visit->known = true;
+    struct api_conn *conn = find_request_connection(request);
+
+    if (conn != NULL) {
+        conn->authenticated = true;
     }
 }
 
-void api_visit_answered(struct api_visit *visit)
+void api_conn_restart_idle_deadline(struct evhttp_request *request)
 {
-    visit->quiet_ms = now_of(visit->api);
-    visit->until_ms = visit->quiet_ms + (visit->known ? API_IDLE_MS : API_PATIENCE_MS);
+    struct api_conn *conn = find_request_connection(request);
+
+    if (conn != NULL) {
+        conn->idle_since_ms = get_now_ms(conn->api);
+        conn->until_ms = conn->idle_since_ms + (conn->authenticated ? API_IDLE_MS : API_REQUEST_MS);
+    }
 }
 
-void api_visits_tick(struct api *api)
+void api_close_idle_connections(struct api *api)
 {
-    int64_t now_ms = now_of(api);
-    bool crowded = api->n_visits >= API_VISITS_MAX;
-    struct api_visit *visit;
+    int64_t now_ms = get_now_ms(api);
+    bool crowded = api->n_connections >= API_CONNECTIONS_MAX;
+    struct api_conn *conn;
 
-    listen_while(api, !crowded);
-    DL_FOREACH(api->visits, visit)
+    set_listener_enabled(api, !crowded);
+    DL_FOREACH(api->connections, conn)
     {
-        if (visit->until_ms <= now_ms || (crowded && visit->until_ms != INT64_MAX &&
-                                          visit->quiet_ms + API_CROWDED_MS <= now_ms)) {
-            send_home(visit);
+        if (conn->until_ms <= now_ms || (crowded && conn->until_ms != INT64_MAX &&
+                                         conn->idle_since_ms + API_CROWDED_MS <= now_ms)) {
+            close_timed_out_connection(conn);
         }
     }
 }
 
-void api_visits_free(struct api *api)
+void api_detach_connections(struct api *api)
 {
-    struct api_visit *visit;
+    struct api_conn *conn;
 
-    DL_FOREACH(api->visits, visit)
+    DL_FOREACH(api->connections, conn)
     {
-        visit->api = NULL;
+        conn->api = NULL;
     }
-    api->visits = NULL;
+    api->connections = NULL;
 }
 
-/* ---- Its certificate -------------------------------------------------------------------- */
+/* ---- Client certificates ----------------------------------------------------------------- */
 
-/* A bad one is no reason to hang up: the answer can say what is wrong with it. */
-int api_visit_verify(int good, X509_STORE_CTX *store)
+/* Records a verification error but completes the handshake, so that the response can explain it. */
+int api_conn_record_certificate_error(int good, X509_STORE_CTX *store)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
-    struct api_visit *visit = SSL_get_ex_data(ssl, visit_index());
+    struct api_conn *conn = SSL_get_ex_data(ssl, get_ssl_data_index());
 
-    if (good != 1 && visit->certificate == X509_V_OK) {
-        visit->certificate = X509_STORE_CTX_get_error(store);
+    if (good != 1 && conn->certificate == X509_V_OK) {
+        conn->certificate = X509_STORE_CTX_get_error(store);
     }
     return 1;
 }
 
-long api_visit_certificate(const struct api_visit *visit)
+long api_conn_get_certificate_error(struct evhttp_request *request)
 {
-    return visit->certificate;
+    return find_request_connection(request)->certificate;
 }
 
-/* ---- How often -------------------------------------------------------------------------- */
+/* ---- Rate limits ------------------------------------------------------------------------- */
 
-/* What somebody may still spend; it comes back with time. Who is known has a token bucket of their
- * own, so that strangers at the same address take nothing from them. */
-struct bucket {
-    char of[API_RATE_KEY];
-    double requests, failures; /* spent */
-    int64_t seen_ms;
-};
+#define PROBED_SLOTS 8 /* length of the linear probing in the rate limit hash table */
 
-#define BUCKETS 1024
-#define PLACES  8 /* where the token bucket of a name may be */
-
-struct api_rate_limits {
-    struct bucket bucket[BUCKETS];
-};
-
-struct api_rate_limits *api_rate_limits_new(void)
+/* Returns the rate limit bucket of the caller `name`. If there is none, reuses the least recently
+ * used of the hash table slots that were searched. */
+static struct api_bucket *find_rate_limit_bucket(struct api *api, const char *name)
 {
-    return calloc(1, sizeof(struct api_rate_limits));
-}
+    uint64_t hash = text_hash(TEXT_HASH, name);
+    struct api_bucket *found = &api->bucket[hash % API_BUCKETS];
 
-/* The one of that name; else the place that was seen longest ago is theirs now. */
-static struct bucket *find_place(struct api_rate_limits *rate_limits, const char *name)
-{
-    unsigned hash = 2166136261U, i; /* FNV-1a */
-    struct bucket *found;
-    const char *at;
+    for (unsigned i = 0; i < PROBED_SLOTS; i++) {
+        struct api_bucket *bucket = &api->bucket[(hash + i) % API_BUCKETS];
 
-    for (at = name; *at != '\0'; at++) {
-        hash = (hash ^ (unsigned char)*at) * 16777619U;
-    }
-    found = &rate_limits->bucket[hash % BUCKETS];
-    for (i = 0; i < PLACES; i++) {
-        struct bucket *bucket = &rate_limits->bucket[(hash + i) % BUCKETS];
-
-        if (strcmp(bucket->of, name) == 0) {
+        if (strcmp(bucket->key, name) == 0) {
             return bucket;
         }
         if (bucket->seen_ms < found->seen_ms) {
@@ -229,24 +219,24 @@ static struct bucket *find_place(struct api_rate_limits *rate_limits, const char
         }
     }
     memset(found, 0, sizeof *found);
-    snprintf(found->of, sizeof found->of, "%s", name);
+    snprintf(found->key, sizeof found->key, "%s", name);
     return found;
 }
 
-static double less(double spent, double back)
+static double subtract_clamped_at_zero(double spent, double refill)
 {
-    return spent > back ? spent - back : 0;
+    return spent > refill ? spent - refill : 0;
 }
 
-bool api_rate_allows(struct api *api, const char *name, bool failed)
+bool api_check_rate_limit(struct api *api, const char *name, bool failed)
 {
-    struct bucket *bucket = find_place(api->rate_limits, name);
+    struct api_bucket *bucket = find_rate_limit_bucket(api, name);
     double *spent = failed ? &bucket->failures : &bucket->requests;
-    int64_t now_ms = now_of(api);
+    int64_t now_ms = get_now_ms(api);
     double seconds = (double)(now_ms - bucket->seen_ms) / 1000;
 
-    bucket->requests = less(bucket->requests, seconds * API_RATE);
-    bucket->failures = less(bucket->failures, seconds * API_FAILED_RATE);
+    bucket->requests = subtract_clamped_at_zero(bucket->requests, seconds * API_RATE);
+    bucket->failures = subtract_clamped_at_zero(bucket->failures, seconds * API_FAILED_RATE);
     bucket->seen_ms = now_ms;
     if (*spent >= (failed ? API_FAILED_BURST : API_BURST)) {
         return false;

@@ -1,7 +1,7 @@
-/* Server-sent events: what happens, told to all who listen.
+/* Sends the groups' records and state changes to subscribers as server-sent events.
  *
- * What is said is put into words once, and goes out to everybody at most so often: many groups that
- * change at once cost each listener one write. The last ones are kept for who comes back. */
+ * Each event is formatted once, and delivery is batched, so many groups that change at once cost
+ * one write per subscriber. Recent events are kept for subscribers that reconnect. */
 #include "api/http/internal.h"
 
 #include "base/text.h"
@@ -12,33 +12,33 @@
 #include <string.h>
 #include <utlist.h>
 
-#define KEPT         1024              /* events for those who were away */
-#define OBSERVED_MAX 4096              /* observations between two deliveries; no more are told */
-#define UNSENT_MAX   ((size_t)1 << 20) /* who leaves more unread is let go */
+#define KEPT         1024 /* server-sent events kept for replay after a client reconnects */
+#define OBSERVED_MAX 4096 /* most probe results queued for subscribers; more are dropped */
+#define UNSENT_MAX   ((size_t)1 << 20) /* unread bytes at which a subscriber is dropped */
 #define HEARTBEAT_S  10
 
-/* A step of a move is told at once, nearly; what a probe says comes in heaps, so that each listener
- * costs one write a second, however many groups there are. */
-static const struct timeval soon = {0, 50000};
-static const struct timeval in_heaps = {1, 0};
+/* Delays before queued events are sent to subscribers. The steps of a move are sent almost at once.
+ * Probe results are batched, so that each subscriber costs one write per second. */
+static const struct timeval urgent_delay = {0, 50000};
+static const struct timeval batch_delay = {1, 0};
 
 struct sse_event {
     const struct controller *controller;
-    char *text; /* "id: 7\nevent: step\ndata: {…}\n\n" */
+    char *text; /* formatted event: "id: 7\nevent: step\ndata: {…}\n\n" */
     size_t len;
 };
 
 struct stream {
     struct api_streams *streams;
     struct evhttp_request *request;
-    const struct controller *only; /* NULL: all */
+    const struct controller *only; /* group filter; NULL for all groups */
     bool observations;
-    int64_t seen; /* the last event that it has */
+    int64_t seen; /* ID of the last event sent to this subscriber */
     struct stream *prev, *next;
 };
 
-/* How a group stood when it was told last. */
-struct standing {
+/* The last published "state" event of a group, used to detect changes. */
+struct published {
     const struct controller *controller;
     bool changed;
     char *text;
@@ -49,19 +49,19 @@ struct api_streams {
     struct event *deliver;
     struct stream *streams;
     int count, observing, ticks;
-    bool hurries;                /* `deliver` comes soon */
-    int64_t last_id;             /* of the last event that is kept */
-    struct sse_event kept[KEPT]; /* event N is at N % KEPT */
+    bool urgent;                 /* the event delivery timer is set to its short delay */
+    int64_t last_id;             /* ID of the newest event in the replay buffer */
+    struct sse_event kept[KEPT]; /* replay ring buffer; event N is at N % KEPT */
     int n_observed;
     struct sse_event observed[OBSERVED_MAX];
-    int n_standing;
-    struct standing *standing; /* of each controller */
+    int n_published;
+    struct published *published; /* the last state sent for each group */
 };
 
-/* ---- Words ------------------------------------------------------------------------------ */
+/* ---- Formatting events ------------------------------------------------------------------- */
 
-/* `id` 0: it has none, and nobody can ask for it again. */
-static void stream_put(
+/* Formats a server-sent event into `sse`. With `id` 0 it has no ID, and can't be replayed. */
+static void format_sse_event(
     struct sse_event *sse, int64_t id, const struct controller *controller, const char *event,
     const char *json)
 {
@@ -71,83 +71,81 @@ static void stream_put(
         snprintf(number, sizeof number, "id: %lld\n", (long long)id);
     }
     free(sse->text);
-    sse->text = text_format("%sevent: %s\ndata: %s\n\n", number, event, json);
+    sse->text = text_format_alloc("%sevent: %s\ndata: %s\n\n", number, event, json);
     sse->len = strlen(sse->text);
     sse->controller = controller;
 }
 
-static void stream_keep(
+static void store_event_for_replay(
     struct api_streams *streams, const struct controller *controller, const char *event,
     const char *json)
 {
     int64_t id = ++streams->last_id;
 
-    stream_put(&streams->kept[id % KEPT], id, controller, event, json);
+    format_sse_event(&streams->kept[id % KEPT], id, controller, event, json);
 }
 
-static json_t *node_or_null(const struct group *group, int node)
+static json_t *move_summary_to_json(const struct group *group)
 {
-    return node < 0 ? json_null() : text_json(group_node_name(group, node));
-}
+    const struct group_move *move = &group->move;
 
-static json_t *moving_json(const struct group *group)
-{
-    const struct group_move *plan = &group->move;
-
-    if (plan->kind == GROUP_MOVE_NONE) {
+    if (move->kind == GROUP_MOVE_NONE) {
         return json_null();
     }
     return json_pack(
-        "{s:s,s:o,s:o,s:i}", "kind", group_move_name(plan->kind), "from",
-        node_or_null(group, plan->from), "target", node_or_null(group, plan->target), "steps",
-        plan->n_steps);
+        "{s:s,s:o,s:o,s:i}", "kind", group_move_kind_name(move->kind), "from",
+        control_json_node_name(group, move->from), "target",
+        control_json_node_name(group, move->target), "steps", move->n_steps);
 }
 
-/* It has no ages, which would make it a new state each second. */
-static json_t *sight_json(const struct controller *controller)
+/* Returns whether this peer's view of etcd is stale. Ages are omitted, because they would produce a
+ * new "state" event each second. */
+static json_t *etcd_staleness_to_json(const struct controller *controller)
 {
-    struct controller_sight sight;
+    struct controller_peer_visibility peer_view;
 
-    controller_sight(controller, &sight);
+    controller_get_peer_data_staleness(controller, &peer_view);
     return json_pack(
-        "{s:b,s:b,s:o}", "stale", sight.stale_ms > 0, "blind", sight.blind, "failsafe_node",
-        node_or_null(controller_group(controller), sight.failsafe_owner));
+        "{s:b,s:b,s:o}", "stale", peer_view.stale_ms > 0, "service_unknown",
+        peer_view.service_unknown, "failsafe_node",
+        control_json_node_name(controller_group(controller), peer_view.failsafe_owner));
 }
 
-/* How the group stands, in short. */
-static json_t *state_json(const struct controller *controller)
+/* Returns the summary of a group that is the payload of a "state" event. */
+static json_t *group_state_to_json(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
-    const struct readiness *checks = controller_readiness(controller);
-    const struct site *site = policy_of_site(controller_policy(controller));
+    const struct readiness *checks = controller_get_readiness_checks(controller);
+    const struct site *site = policy_get_site_config(controller_policy(controller));
     json_t *nodes = json_array(), *state;
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
         struct group_node copy;
-        const struct group_node *node = node_view_node(controller, i, &copy);
+        const struct group_node *node = node_view_get_node_for_display(controller, i, &copy);
 
         json_array_append_new(
             nodes, json_pack(
                        "{s:s,s:b,s:s,s:s,s:s,s:o}", "name", node->name, "is_controller",
                        site->is_controller[i], "state", fsm_state_name(node->state), "healthy",
-                       group_answer_name(node->healthy), "status", node_view_status(node->running),
-                       "maintenance",
-                       node->maintenance[0] != '\0' ? text_json(node->maintenance) : json_null()));
+                       group_yes_no_unsure_name(node->healthy), "status",
+                       node_view_status_name(node->running), "maintenance",
+                       control_json_optional_text(node->maintenance)));
     }
     state = json_pack(
         "{s:s,s:s,s:o,s:I,s:b,s:o,s:b,s:o,s:i,s:o}", "group", group->name, "phase",
         group->phase == GROUP_SETTLING ? "settling" : "running", "active_node",
-        node_or_null(group, group->owner), "epoch", (json_int_t)group->epoch, "paused",
+        control_json_node_name(group, group->owner), "epoch", (json_int_t)group->epoch, "paused",
         group->paused, "blocked",
-        group->blocked == GROUP_BLOCKED_NONE ? json_null()
-                                             : json_string(group_blocked_name(group->blocked)),
-        "shadow", group->shadow, "moving", moving_json(group), "unready",
-        checks != NULL ? readiness_sum(checks).fail : 0, "nodes", nodes);
+        group->blocked == GROUP_BLOCKED_NONE
+            ? json_null()
+            : json_string(group_blocked_reason_name(group->blocked)),
+        "shadow", group->shadow, "moving", move_summary_to_json(group), "unready",
+        checks != NULL ? readiness_summary(checks).fail : 0, "nodes", nodes);
     json_object_set_new(
-        state, "serves", json_string(group_answer_name(node_view_serves(controller))));
+        state, "serves", json_string(group_yes_no_unsure_name(node_view_is_serving(controller))));
     if (group->peers != NULL) {
-        json_object_set_new(state, "sight", sight_json(controller));
+        json_object_set_new(state, "peer_view", etcd_staleness_to_json(controller));
     }
     return state;
 }
@@ -159,35 +157,38 @@ static void stream_free(struct stream *stream)
     DL_DELETE(stream->streams->streams, stream);
     stream->streams->count--;
     stream->streams->observing -= stream->observations;
-    evhttp_send_reply_end(stream->request); /* frees it, also where its connection has gone */
+    /* ending the reply frees the HTTP request, even if its connection is closed */
+    evhttp_send_reply_end(stream->request);
     free(stream);
 }
 
-/* A token may have been removed since it came, or be over. */
-static bool is_known(const struct stream *stream)
+/* Authenticates an event subscriber again: its API token may have been removed or have expired. */
+static bool is_still_authorized(const struct stream *stream)
 {
-    struct api_person person;
+    struct api_caller caller;
     char why[256];
 
-    return api_login(stream->streams->api, stream->request, &person, why, sizeof why) == API_KNOWN;
+    return api_login(stream->streams->api, stream->request, &caller, why, sizeof why) ==
+           API_AUTHENTICATED;
 }
 
-/* What has gone, reads too slowly or may not listen any more is freed. */
-static void stream_send(struct stream *stream, struct evbuffer *what)
+/* Sends an HTTP chunk to an event subscriber. Frees the stream if the subscriber has disconnected,
+ * reads too slowly, or is no longer authorised. */
+static void send_or_drop_subscriber(struct stream *stream, struct evbuffer *what)
 {
     struct evhttp_connection *connection = evhttp_request_get_connection(stream->request);
 
     if (connection == NULL ||
         evbuffer_get_length(bufferevent_get_output(evhttp_connection_get_bufferevent(connection))) >
             UNSENT_MAX ||
-        !is_known(stream)) {
+        !is_still_authorized(stream)) {
         stream_free(stream);
     } else if (evbuffer_get_length(what) > 0) {
         evhttp_send_reply_chunk(stream->request, what);
     }
 }
 
-static void stream_add(
+static void append_event_if_subscribed(
     const struct stream *stream, const struct sse_event *sse, struct evbuffer *to)
 {
     if (sse->text != NULL && (stream->only == NULL || stream->only == sse->controller)) {
@@ -195,7 +196,7 @@ static void stream_add(
     }
 }
 
-static void gather(struct stream *stream, struct evbuffer *to)
+static void collect_pending_events(struct stream *stream, struct evbuffer *to)
 {
     const struct api_streams *streams = stream->streams;
     int i;
@@ -205,47 +206,47 @@ static void gather(struct stream *stream, struct evbuffer *to)
         stream->seen = streams->last_id - KEPT;
     }
     while (stream->seen < streams->last_id) {
-        stream_add(stream, &streams->kept[++stream->seen % KEPT], to);
+        append_event_if_subscribed(stream, &streams->kept[++stream->seen % KEPT], to);
     }
     for (i = 0; i < streams->n_observed && stream->observations; i++) {
-        stream_add(stream, &streams->observed[i], to);
+        append_event_if_subscribed(stream, &streams->observed[i], to);
     }
 }
 
-static char *state_text(const struct controller *controller)
+static char *format_group_state(const struct controller *controller)
 {
-    json_t *state = state_json(controller);
+    json_t *state = group_state_to_json(controller);
     char *text = json_dumps(state, JSON_COMPACT);
 
     json_decref(state);
     return text;
 }
 
-/* Tell how a group stands where it stands differently now. */
-static void review(struct api_streams *streams)
+/* Publishes a "state" event for each group whose summary has changed. */
+static void publish_changed_group_states(struct api_streams *streams)
 {
     int i;
 
-    for (i = 0; i < streams->n_standing && streams->count > 0; i++) {
-        struct standing *standing = &streams->standing[i];
+    for (i = 0; i < streams->n_published && streams->count > 0; i++) {
+        struct published *published = &streams->published[i];
         char *text;
 
-        if (!standing->changed) {
+        if (!published->changed) {
             continue;
         }
-        standing->changed = false;
-        text = state_text(standing->controller);
-        if (standing->text != NULL && strcmp(text, standing->text) == 0) {
+        published->changed = false;
+        text = format_group_state(published->controller);
+        if (published->text != NULL && strcmp(text, published->text) == 0) {
             free(text);
             continue;
         }
-        stream_keep(streams, standing->controller, "state", text);
-        free(standing->text);
-        standing->text = text;
+        store_event_for_replay(streams, published->controller, "state", text);
+        free(published->text);
+        published->text = text;
     }
 }
 
-static void on_deliver(evutil_socket_t fd, short what, void *arg)
+static void on_delivery_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct api_streams *streams = arg;
     struct evbuffer *buffer = evbuffer_new();
@@ -253,57 +254,58 @@ static void on_deliver(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    review(streams);
+    publish_changed_group_states(streams);
     DL_FOREACH_SAFE(streams->streams, stream, next)
     {
-        gather(stream, buffer);
-        stream_send(stream, buffer);
+        collect_pending_events(stream, buffer);
+        send_or_drop_subscriber(stream, buffer);
         evbuffer_drain(buffer, evbuffer_get_length(buffer));
     }
     evbuffer_free(buffer);
     streams->n_observed = 0;
 }
 
-/* ---- The calls -------------------------------------------------------------------------- */
+/* ---- Public functions -------------------------------------------------------------------- */
 
-static void deliver(struct api_streams *streams, bool hurries)
+static void schedule_event_delivery(struct api_streams *streams, bool urgent)
 {
     if (streams->count > 0 &&
-        (!evtimer_pending(streams->deliver, NULL) || (hurries && !streams->hurries))) {
-        evtimer_add(streams->deliver, hurries ? &soon : &in_heaps);
-        streams->hurries = hurries;
+        (!evtimer_pending(streams->deliver, NULL) || (urgent && !streams->urgent))) {
+        evtimer_add(streams->deliver, urgent ? &urgent_delay : &batch_delay);
+        streams->urgent = urgent;
     }
 }
 
-/* NULL: it is being made. */
-static struct standing *stream_find(
+/* Returns the group's state as last sent to subscribers, or NULL if the group is not registered. */
+static struct published *find_last_sent_group_state(
     const struct api_streams *streams, const struct controller *controller)
 {
     int i;
 
-    for (i = 0; i < streams->n_standing; i++) {
-        if (streams->standing[i].controller == controller) {
-            return &streams->standing[i];
+    for (i = 0; i < streams->n_published; i++) {
+        if (streams->published[i].controller == controller) {
+            return &streams->published[i];
         }
     }
     return NULL;
 }
 
-void api_added(struct api *api, const struct controller *controller)
+void api_start_publishing_group(struct api *api, const struct controller *controller)
 {
     struct api_streams *streams = api->streams;
-    size_t wanted = (size_t)streams->n_standing + 1;
+    size_t wanted = (size_t)streams->n_published + 1;
 
-    streams->standing = realloc(streams->standing, wanted * sizeof streams->standing[0]);
-    streams->standing[streams->n_standing++] = (struct standing){controller, true, NULL};
-    deliver(streams, false);
+    streams->published = realloc(streams->published, wanted * sizeof streams->published[0]);
+    streams->published[streams->n_published++] = (struct published){controller, true, NULL};
+    schedule_event_delivery(streams, false);
 }
 
-/* Another one may get its address: what was told of this one is nobody's any more. */
-void api_removed(struct api *api, const struct controller *controller)
+/* Unregisters a group's controller. Clears its pointer in the events kept for replay too, because a
+ * new controller may be allocated at the same address. */
+void api_stop_publishing_group(struct api *api, const struct controller *controller)
 {
     struct api_streams *streams = api->streams;
-    struct standing *gone = stream_find(streams, controller);
+    struct published *gone = find_last_sent_group_state(streams, controller);
     struct stream *stream, *next;
     int i;
 
@@ -325,17 +327,17 @@ void api_removed(struct api *api, const struct controller *controller)
     }
     if (gone != NULL) {
         free(gone->text);
-        *gone = streams->standing[--streams->n_standing];
+        *gone = streams->published[--streams->n_published];
     }
 }
 
-static void stream_observe(
+static void queue_probe_result_event(
     struct api_streams *streams, const struct controller *controller,
-    const struct group_record *news)
+    const struct group_record *record)
 {
     struct world *world = streams->api->control->setup.world;
     const struct group *group = controller_group(controller);
-    const struct group_health *health = &group->node[news->node].health[news->probe];
+    const struct group_health *health = &group->node[record->node].health[record->probe];
     const struct stream *stream;
     json_t *line;
     char *text;
@@ -350,44 +352,46 @@ static void stream_observe(
         return;
     }
     line = json_pack(
-        "{s:s,s:s,s:s,s:s,s:I,s:o}", "group", group->name, "node", group->node[news->node].name,
-        "probe", group->rules.probe[news->probe].name, "outcome", group_outcome_name(health->last),
-        "latency_us", (json_int_t)health->latency_us, "time",
+        "{s:s,s:s,s:s,s:s,s:I,s:o}", "group", group->name, "node", group->node[record->node].name,
+        "probe", group->rules.probe[record->probe].name, "outcome",
+        group_outcome_name(health->last), "latency_us", (json_int_t)health->latency_us, "time",
         control_json_time(world->ops->wall_ms(world)));
     text = json_dumps(line, JSON_COMPACT);
-    stream_put(&streams->observed[streams->n_observed++], 0, controller, "observation", text);
+    format_sse_event(&streams->observed[streams->n_observed++], 0, controller, "observation", text);
     free(text);
     json_decref(line);
 }
 
-void api_news(struct api *api, const struct controller *controller, const struct group_record *news)
+void api_publish_record(
+    struct api *api, const struct controller *controller, const struct group_record *record)
 {
     struct api_streams *streams = api->streams;
-    struct standing *standing;
+    struct published *published;
     json_t *line;
     char *text;
 
-    if (news->kind == GROUP_REC_OBSERVED) {
+    if (record->kind == GROUP_REC_OBSERVED) {
         if (streams->observing > 0) {
-            stream_observe(streams, controller, news);
-            deliver(streams, false);
+            queue_probe_result_event(streams, controller, record);
+            schedule_event_delivery(streams, false);
         }
         return;
     }
-    standing = stream_find(streams, controller);
-    line = control_json_news(controller, api->control->setup.world, news);
+    published = find_last_sent_group_state(streams, controller);
+    line = control_group_event_to_json(controller, api->control->setup.world, record);
     text = json_dumps(line, JSON_COMPACT);
-    stream_keep(streams, controller, json_string_value(json_object_get(line, "event")), text);
-    if (standing != NULL) {
-        standing->changed = true;
+    store_event_for_replay(
+        streams, controller, json_string_value(json_object_get(line, "event")), text);
+    if (published != NULL) {
+        published->changed = true;
     }
-    deliver(streams, news->kind != GROUP_REC_PROBE);
+    schedule_event_delivery(streams, record->kind != GROUP_REC_PROBE);
     free(text);
     json_decref(line);
 }
 
-/* What a new one has to know: what it missed, where it was here before, and how all stand. */
-static void greet(struct stream *stream, int64_t after)
+/* Sends a new subscriber the events after `after`, if it reconnects, and each group's state. */
+static void send_initial_events(struct stream *stream, int64_t after)
 {
     const struct control_setup *setup = &stream->streams->api->control->setup;
     struct evbuffer *buffer = evbuffer_new();
@@ -395,14 +399,14 @@ static void greet(struct stream *stream, int64_t after)
 
     evbuffer_add_printf(buffer, "retry: 1000\n\n");
     stream->seen = after > 0 && after < stream->streams->last_id ? after : stream->streams->last_id;
-    gather(stream, buffer);
+    collect_pending_events(stream, buffer);
     for (i = 0; i < setup->n_controllers; i++) {
         if (stream->only == NULL || stream->only == setup->controller[i]) {
             struct sse_event sse = {0};
-            char *text = state_text(setup->controller[i]);
+            char *text = format_group_state(setup->controller[i]);
 
-            stream_put(&sse, stream->seen, setup->controller[i], "state", text);
-            stream_add(stream, &sse, buffer);
+            format_sse_event(&sse, stream->seen, setup->controller[i], "state", text);
+            append_event_if_subscribed(stream, &sse, buffer);
             free(sse.text);
             free(text);
         }
@@ -411,29 +415,29 @@ static void greet(struct stream *stream, int64_t after)
     evbuffer_free(buffer);
 }
 
-void api_stream(struct control_client *client, const struct command *command)
+void api_serve_events(struct control_client *client, const struct command *command)
 {
     struct evhttp_request *request = client->request;
     struct api_streams *streams = client->control->api->streams;
-    const char *after = api_header(request, "Last-Event-ID");
+    const char *after = api_get_header(request, "Last-Event-ID");
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
     const struct controller *only = NULL;
     struct baton_error error;
     struct stream *stream;
 
-    if (evhttp_request_get_command(request) == EVHTTP_REQ_HEAD) { /* it would never end */
-        api_answer_bytes(request, 200, "text/event-stream", "", 0);
+    if (evhttp_request_get_command(request) == EVHTTP_REQ_HEAD) { /* a stream would never end */
+        api_send_bytes(request, 200, "text/event-stream", "", 0);
         return;
     }
     if (command->group != NULL) {
-        only = control_find(client->control, command->group, &error);
+        only = control_find_group(client->control, command->group, &error);
         if (only == NULL) {
-            api_refuse(request, 404, baton_err_name(error.code), "%s", error.text);
+            api_send_error(request, 404, baton_err_name(error.code), "%s", error.text);
             return;
         }
     }
     if (streams->count >= API_STREAMS_MAX) {
-        api_refuse(
+        api_send_error(
             request, 429, "limit", "%d event streams are open already: close one, or poll instead",
             API_STREAMS_MAX);
         return;
@@ -450,32 +454,32 @@ void api_stream(struct control_client *client, const struct command *command)
     evhttp_add_header(headers, "Cache-Control", "no-store");
     evhttp_add_header(headers, "X-Content-Type-Options", "nosniff");
     evhttp_send_reply_start(request, 200, NULL);
-    greet(stream, after != NULL ? strtoll(after, NULL, 10) : 0);
+    send_initial_events(stream, after != NULL ? strtoll(after, NULL, 10) : 0);
 }
 
-/* A line that means nothing finds out who has gone without a word; and groups change in ways that
- * are no news. */
-void api_streams_tick(struct api_streams *streams)
+/* Sends a heartbeat comment on each event stream to detect dead connections. Also rechecks all
+ * groups, because their state can change without an event. */
+void api_streams_send_heartbeat(struct api_streams *streams)
 {
     struct stream *stream, *next;
-    struct evbuffer *beat;
+    struct evbuffer *heartbeat;
     int i;
 
     if (++streams->ticks % HEARTBEAT_S != 0 || streams->count == 0) {
         return;
     }
-    beat = evbuffer_new();
+    heartbeat = evbuffer_new();
     DL_FOREACH_SAFE(streams->streams, stream, next)
     {
-        evbuffer_add(beat, ":\n\n", 3);
-        stream_send(stream, beat);
-        evbuffer_drain(beat, evbuffer_get_length(beat));
+        evbuffer_add(heartbeat, ":\n\n", 3);
+        send_or_drop_subscriber(stream, heartbeat);
+        evbuffer_drain(heartbeat, evbuffer_get_length(heartbeat));
     }
-    evbuffer_free(beat);
-    for (i = 0; i < streams->n_standing; i++) {
-        streams->standing[i].changed = true;
+    evbuffer_free(heartbeat);
+    for (i = 0; i < streams->n_published; i++) {
+        streams->published[i].changed = true;
     }
-    deliver(streams, false);
+    schedule_event_delivery(streams, false);
 }
 
 int api_streams_count(const struct api_streams *streams)
@@ -489,9 +493,10 @@ struct api_streams *api_streams_new(struct api *api)
     struct api_streams *streams = calloc(1, sizeof *streams);
 
     streams->api = api;
-    /* An event that somebody saw before a restart is older than all that come. */
+    /* Start the event IDs at the current time, so that they exceed all IDs from before a
+     * restart. */
     streams->last_id = setup->world->ops->wall_ms(setup->world);
-    streams->deliver = evtimer_new(setup->base, on_deliver, streams);
+    streams->deliver = evtimer_new(setup->base, on_delivery_timer, streams);
     return streams;
 }
 
@@ -508,10 +513,10 @@ void api_streams_free(struct api_streams *streams)
     for (i = 0; i < OBSERVED_MAX; i++) {
         free(streams->observed[i].text);
     }
-    for (i = 0; i < streams->n_standing; i++) {
-        free(streams->standing[i].text);
+    for (i = 0; i < streams->n_published; i++) {
+        free(streams->published[i].text);
     }
     event_free(streams->deliver);
-    free(streams->standing);
+    free(streams->published);
     free(streams);
 }

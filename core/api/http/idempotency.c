@@ -1,6 +1,6 @@
-/* Idempotency-Key (draft-ietf-httpapi-idempotency-key-header): a request that comes again is not
- * made again. The last ones are in a file, so that it is the same after a restart: who had no
- * answer as batond ended asks once more. */
+/* Implements Idempotency-Key (draft-ietf-httpapi-idempotency-key-header): a repeated request is not
+ * executed again. Recent keys are stored in a file, because a client that got no response when
+ * batond stopped will retry after the restart. */
 #include "api/http/internal.h"
 
 #include <fcntl.h>
@@ -9,21 +9,21 @@
 #include <string.h>
 #include <unistd.h>
 
-#define KEYS 256 /* so many are remembered */
+#define KEYS 256 /* number of idempotency keys that are remembered */
 
 struct key {
-    int64_t number; /* the larger, the newer */
+    int64_t number; /* sequence number; the newest idempotency key has the highest */
     char id[API_KEY_MAX + 1];
 };
 
 struct api_keys {
     char file[PATH_MAX];
-    int fd; /* -1: there is none yet */
+    int fd; /* the file of idempotency keys; -1 until it exists */
     int64_t last;
     struct key key[KEYS];
 };
 
-struct api_keys *api_keys_new(const char *directory)
+struct api_keys *api_idempotency_keys_new(const char *directory)
 {
     struct api_keys *keys = calloc(1, sizeof *keys);
     int i;
@@ -40,7 +40,7 @@ struct api_keys *api_keys_new(const char *directory)
     return keys;
 }
 
-void api_keys_free(struct api_keys *keys)
+void api_idempotency_keys_free(struct api_keys *keys)
 {
     if (keys->fd >= 0) {
         close(keys->fd);
@@ -48,8 +48,8 @@ void api_keys_free(struct api_keys *keys)
     free(keys);
 }
 
-/* Where it can't be written it counts until the next start. */
-static void keep_api_key(struct api_keys *keys, const struct key *key)
+/* Writes an idempotency key to its file. If that fails, the key is lost at the next restart. */
+static void save_idempotency_key(struct api_keys *keys, const struct key *key)
 {
     ssize_t written;
 
@@ -60,12 +60,12 @@ static void keep_api_key(struct api_keys *keys, const struct key *key)
     (void)written;
 }
 
-static const char *key_of(struct evhttp_request *request)
+static const char *get_idempotency_key(struct evhttp_request *request)
 {
-    return api_header(request, "Idempotency-Key");
+    return api_get_header(request, "Idempotency-Key");
 }
 
-static struct key *find_api_key(struct api_keys *keys, const char *text)
+static struct key *find_idempotency_key(struct api_keys *keys, const char *text)
 {
     int i;
 
@@ -77,7 +77,7 @@ static struct key *find_api_key(struct api_keys *keys, const char *text)
     return NULL;
 }
 
-static struct key *oldest(struct api_keys *keys)
+static struct key *find_oldest_idempotency_key(struct api_keys *keys)
 {
     struct key *found = &keys->key[0];
     int i;
@@ -88,40 +88,42 @@ static struct key *oldest(struct api_keys *keys)
     return found;
 }
 
-bool api_key_is_new(struct api *api, struct evhttp_request *request)
+bool api_claim_idempotency_key(struct api *api, struct evhttp_request *request)
 {
-    const char *text = key_of(request);
+    const char *text = get_idempotency_key(request);
     struct key *key;
 
     if (text == NULL) {
         return true;
     }
     if (text[0] == '\0' || strlen(text) > API_KEY_MAX) {
-        api_refuse(
-            request, 400, "invalid", "an Idempotency-Key has 1 to %d characters", API_KEY_MAX);
+        api_send_error(
+            request, 400, "invalid", "an Idempotency-Key must have 1 to %d characters",
+            API_KEY_MAX);
         return false;
     }
-    if (find_api_key(api->keys, text) != NULL) {
-        api_refuse(
+    if (find_idempotency_key(api->keys, text) != NULL) {
+        api_send_error(
             request, 409, "refused",
-            "replayed: a request with this Idempotency-Key has come before, and is not made again");
+            "replayed: a request with this Idempotency-Key was already received, and is not "
+            "executed again");
         return false;
     }
-    key = oldest(api->keys);
+    key = find_oldest_idempotency_key(api->keys);
     memset(key, 0, sizeof *key);
     key->number = ++api->keys->last;
     snprintf(key->id, sizeof key->id, "%s", text);
-    keep_api_key(api->keys, key);
+    save_idempotency_key(api->keys, key);
     return true;
 }
 
-void api_key_forget(struct api *api, struct evhttp_request *request)
+void api_release_idempotency_key(struct api *api, struct evhttp_request *request)
 {
-    const char *text = key_of(request);
-    struct key *key = text != NULL ? find_api_key(api->keys, text) : NULL;
+    const char *text = get_idempotency_key(request);
+    struct key *key = text != NULL ? find_idempotency_key(api->keys, text) : NULL;
 
     if (key != NULL) {
         memset(key, 0, sizeof *key);
-        keep_api_key(api->keys, key);
+        save_idempotency_key(api->keys, key);
     }
 }

@@ -1,4 +1,4 @@
-/* Who asks: a token, a certificate, or a user of this machine. */
+/* Authenticates a request by its token, its client certificate, or the UNIX socket's peer UID. */
 #include "api/http/internal.h"
 #include "api/tokens.h"
 
@@ -15,10 +15,9 @@
 
 #define TOKEN_LONGEST 256
 
-/* ---- Tokens ----------------------------------------------------------------------------- */
-
-/* RFC 6750, 2.1; or RFC 7617 with the token as the password, for senders that know nothing else. */
-static bool take_token(const char *value, char token[TOKEN_LONGEST])
+/* Extracts the token from an Authorization header: Bearer (RFC 6750, 2.1), or the password of Basic
+ * (RFC 7617) for senders that support nothing else. */
+static bool parse_authorization_header(const char *value, char token[TOKEN_LONGEST])
 {
     char *pair;
     const char *colon;
@@ -40,19 +39,20 @@ static bool take_token(const char *value, char token[TOKEN_LONGEST])
     return colon != NULL;
 }
 
-static bool login_by_token(
-    struct api *api, const char *value, struct api_person *person, char *why, size_t size)
+static bool login_by_api_token(
+    struct api *api, const char *value, struct api_caller *caller, char *why, size_t size)
 {
     struct world *world = api->control->setup.world;
     char text[TOKEN_LONGEST];
     const struct token *token;
     bool expired;
 
-    if (!take_token(value, text)) {
+    if (!parse_authorization_header(value, text)) {
         snprintf(why, size, "Authorization must be \"Bearer TOKEN\"; baton token add makes one");
         return false;
     }
-    token = tokens_find(api->control->tokens, text, world->ops->wall_ms(world), &expired);
+    token = tokens_find_unexpired_by_secret(
+        api->control->tokens, text, world->ops->wall_ms(world), &expired);
     OPENSSL_cleanse(text, sizeof text);
     if (token == NULL) {
         snprintf(
@@ -60,18 +60,19 @@ static bool login_by_token(
             expired ? "this token has expired" : "this token is unknown");
         return false;
     }
-    snprintf(person->name, sizeof person->name, "%s", token->name);
-    person->may_act = token->may_act;
+    snprintf(caller->name, sizeof caller->name, "%s", token->name);
+    caller->may_act = token->may_act;
     return true;
 }
 
-/* RFC 6750, 2.2, for senders that can set no header. "Bearer TOKEN", or "". */
-static void read_form(struct evhttp_request *request, char value[TOKEN_LONGEST])
+/* Reads access_token from a form body (RFC 6750, 2.2), for senders that can't set headers. Writes
+ * "Bearer TOKEN" or "" to `value`. */
+static void read_api_token_from_form(struct evhttp_request *request, char value[TOKEN_LONGEST])
 {
     static const char key[] = "access_token=";
     struct evbuffer *input = evhttp_request_get_input_buffer(request);
     struct evbuffer_ptr at = evbuffer_search(input, key, strlen(key), NULL);
-    const char *type = api_header(request, "Content-Type");
+    const char *type = api_get_header(request, "Content-Type");
     char before = '&';
 
     value[0] = '\0';
@@ -96,9 +97,7 @@ static void read_form(struct evhttp_request *request, char value[TOKEN_LONGEST])
     }
 }
 
-/* ---- Certificates ----------------------------------------------------------------------- */
-
-static X509 *certificate_of(struct evhttp_request *request)
+static X509 *get_client_certificate(struct evhttp_request *request)
 {
     struct evhttp_connection *connection = evhttp_request_get_connection(request);
 
@@ -107,17 +106,19 @@ static X509 *certificate_of(struct evhttp_request *request)
 }
 
 static bool login_by_certificate(
-    struct api *api, struct evhttp_request *request, struct api_person *person, char *why,
+    struct api *api, struct evhttp_request *request, struct api_caller *caller, char *why,
     size_t size)
 {
-    X509 *certificate = certificate_of(request);
-    long wrong = api_visit_certificate(api_visit_of(request));
-    char name[sizeof person->name] = "";
+    X509 *certificate = get_client_certificate(request);
+    long wrong = api_conn_get_certificate_error(request);
+    char name[sizeof caller->name] = "";
     int i, len;
 
     if (certificate == NULL) {
         snprintf(
-            why, size, "who are you? Send Authorization: Bearer TOKEN; baton token add makes one");
+            why, size,
+            "authentication is required: send Authorization: Bearer TOKEN; baton token add makes "
+            "one");
         return false;
     }
     if (wrong != X509_V_OK) {
@@ -126,26 +127,24 @@ static bool login_by_certificate(
             X509_verify_cert_error_string(wrong));
         return false;
     }
-    /* One with a zero in it would look like another: it is nobody's. */
+    /* Reject a common name with an embedded NUL, which could impersonate another name. */
     len = X509_NAME_get_text_by_NID(
         X509_get_subject_name(certificate), NID_commonName, name, sizeof name);
     name[len >= 0 && strlen(name) == (size_t)len ? len : 0] = '\0';
     for (i = 0; i < api->config->n_clients; i++) {
         if (strcmp(api->config->client[i].name, name) == 0) {
-            snprintf(person->name, sizeof person->name, "%s", name);
-            person->may_act = api->config->client[i].may_act;
+            snprintf(caller->name, sizeof caller->name, "%s", name);
+            caller->may_act = api->config->client[i].may_act;
             return true;
         }
     }
     snprintf(
-        why, size, "the certificate of \"%s\" is good, but <api> has no <client> of that name",
+        why, size, "the certificate of \"%s\" is valid, but <api> has no <client> of that name",
         name);
     return false;
 }
 
-/* ---- Users ------------------------------------------------------------------------------ */
-
-bool api_login_local(int fd, struct api_person *person)
+bool api_identify_socket_peer(int fd, struct api_caller *caller)
 {
     struct ucred peer;
     socklen_t len = sizeof peer;
@@ -153,49 +152,47 @@ bool api_login_local(int fd, struct api_person *person)
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0 || peer.uid == (uid_t)-1) {
         return false;
     }
-    *person = (struct api_person){
+    *caller = (struct api_caller){
         .name = "root", .may_act = peer.uid == 0 || peer.uid == geteuid(), .local = true};
     if (peer.uid != 0) {
-        snprintf(person->name, sizeof person->name, "uid %u", (unsigned)peer.uid);
+        snprintf(caller->name, sizeof caller->name, "uid %u", (unsigned)peer.uid);
     }
     return true;
 }
 
-/* ---- All of them ------------------------------------------------------------------------ */
-
 enum api_login api_login(
-    struct api *api, struct evhttp_request *request, struct api_person *person, char *why,
+    struct api *api, struct evhttp_request *request, struct api_caller *caller, char *why,
     size_t size)
 {
-    const char *authorization = api_header(request, "Authorization");
+    const char *authorization = api_get_header(request, "Authorization");
     char form[TOKEN_LONGEST];
     struct evhttp_connection *connection = evhttp_request_get_connection(request);
     bool known;
 
     if (evhttp_connection_get_server(connection) != api->http) {
-        snprintf(why, size, "the kernel does not say who you are");
-        return api_login_local(
-                   bufferevent_getfd(evhttp_connection_get_bufferevent(connection)), person)
-                   ? API_KNOWN
-                   : API_STRANGER;
+        snprintf(why, size, "can't get the user ID of the socket's client from the kernel");
+        return api_identify_socket_peer(
+                   bufferevent_getfd(evhttp_connection_get_bufferevent(connection)), caller)
+                   ? API_AUTHENTICATED
+                   : API_NO_CREDENTIALS;
     }
-    read_form(request, form);
+    read_api_token_from_form(request, form);
     authorization = authorization == NULL && form[0] != '\0' ? form : authorization;
-    known = authorization != NULL ? login_by_token(api, authorization, person, why, size)
-                                  : login_by_certificate(api, request, person, why, size);
+    known = authorization != NULL ? login_by_api_token(api, authorization, caller, why, size)
+                                  : login_by_certificate(api, request, caller, why, size);
     OPENSSL_cleanse(form, sizeof form);
-    return known                                                      ? API_KNOWN
-           : authorization != NULL || certificate_of(request) != NULL ? API_WRONG
-                                                                      : API_STRANGER;
+    return known                                                              ? API_AUTHENTICATED
+           : authorization != NULL || get_client_certificate(request) != NULL ? API_BAD_CREDENTIALS
+                                                                              : API_NO_CREDENTIALS;
 }
 
-/* A browser sends a certificate, or a password it keeps, with whatever any page makes it ask. It
- * says where the page is from (Fetch Metadata, and RFC 6454 section 7). */
-bool api_is_foreign(struct evhttp_request *request)
+/* Detects cross-site requests by Fetch Metadata or Origin (RFC 6454, section 7). A browser sends
+ * its client certificate or stored password with the requests of any page. */
+bool api_is_cross_site(struct evhttp_request *request)
 {
-    const char *site = api_header(request, "Sec-Fetch-Site"),
-               *origin = api_header(request, "Origin");
-    const char *host = api_header(request, "Host");
+    const char *site = api_get_header(request, "Sec-Fetch-Site"),
+               *origin = api_get_header(request, "Origin");
+    const char *host = api_get_header(request, "Host");
 
     if (site != NULL) {
         return strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0;

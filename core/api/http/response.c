@@ -1,4 +1,4 @@
-/* Answers, and the client that waits for one. */
+/* Sends HTTP responses, and manages the clients whose response is deferred. */
 #include "api/http/internal.h"
 #include "api/page/page.h"
 
@@ -9,37 +9,27 @@
 #include <string.h>
 #include <utlist.h>
 
-/* ---- Answers ---------------------------------------------------------------------------- */
+/* ---- Responses --------------------------------------------------------------------------- */
 
 static const struct timeval idle = {API_IDLE_MS / 1000, 0};
 
-static void start_idle_time(struct evhttp_request *request)
-{
-    struct api_visit *visit = api_visit_of(request);
-
-    if (visit != NULL) {
-        api_visit_answered(visit);
-    }
-}
-
-static void on_answer_sent(struct evhttp_request *request, void *unused)
+static void restore_idle_timeout_after_send(struct evhttp_request *request, void *unused)
 {
     (void)unused;
     bufferevent_set_timeouts(
         evhttp_connection_get_bufferevent(evhttp_request_get_connection(request)), &idle, &idle);
-    start_idle_time(request);
+    api_conn_restart_idle_deadline(request);
 }
 
 void api_suspend_idle_timeout(struct evhttp_request *request)
 {
     bufferevent_set_timeouts(
         evhttp_connection_get_bufferevent(evhttp_request_get_connection(request)), NULL, &idle);
-    evhttp_request_set_on_complete_cb(request, on_answer_sent, NULL);
-    api_visit_asked(api_visit_of(request));
+    evhttp_request_set_on_complete_cb(request, restore_idle_timeout_after_send, NULL);
+    api_conn_clear_idle_deadline(request);
 }
 
-/* Adds the headers that all answers have. */
-static void call_begin(struct evhttp_request *request, const char *type)
+static void add_common_headers(struct evhttp_request *request, const char *type)
 {
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
 
@@ -50,39 +40,41 @@ static void call_begin(struct evhttp_request *request, const char *type)
     }
 }
 
-/* To HEAD without the body, which evhttp would send. */
-static void call_end(
+/* Sends a complete response. Omits the body for HEAD, because evhttp would send it. */
+static void send_reply(
     struct evhttp_request *request, int status, const char *type, struct evbuffer *body)
 {
     bool wanted = evhttp_request_get_command(request) != EVHTTP_REQ_HEAD;
     struct evhttp_connection *connection = evhttp_request_get_connection(request);
 
-    call_begin(request, type);
-    start_idle_time(request); /* also for a client that reads the answer byte by byte */
+    add_common_headers(request, type);
+    api_conn_restart_idle_deadline(
+        request); /* also limits a client that reads the response very slowly */
     evhttp_send_reply(request, status, NULL, wanted ? body : NULL);
-    if (connection != NULL) { /* once more: evhttp does not notice if the kernel refuses */
+    /* Enable writing again: evhttp does not notice if the kernel refused to register the event. */
+    if (connection != NULL) {
         bufferevent_enable(evhttp_connection_get_bufferevent(connection), EV_WRITE);
     }
 }
 
-void api_answer_begin(struct evhttp_request *request, const char *type)
+void api_begin_chunked_response(struct evhttp_request *request, const char *type)
 {
-    call_begin(request, type);
+    add_common_headers(request, type);
     evhttp_send_reply_start(request, 200, NULL);
 }
 
-void api_answer_bytes(
+void api_send_bytes(
     struct evhttp_request *request, int status, const char *type, const void *bytes, size_t len)
 {
     struct evbuffer *body = evbuffer_new();
 
     evbuffer_add(body, bytes, len);
-    call_end(request, status, type, body);
+    send_reply(request, status, type, body);
     evbuffer_free(body);
 }
 
-/* The words of our errors in the numbers of RFC 9110. */
-static int status_of(const json_t *answer)
+/* Maps the error code of a JSON response to an HTTP status (RFC 9110). */
+static int http_status_from_json_error(const json_t *answer)
 {
     static const struct {
         const char *code;
@@ -105,19 +97,19 @@ static int status_of(const json_t *answer)
     return 500;
 }
 
-void api_answer(struct evhttp_request *request, int status, json_t *answer)
+/* Sends a JSON response, and steals the reference to `answer`. */
+static void send_json_response(struct evhttp_request *request, int status, json_t *answer)
 {
     char *text = json_dumps(answer, JSON_COMPACT);
     size_t len = strlen(text);
 
-    text[len++] = '\n'; /* in the place of its end */
-    api_answer_bytes(
-        request, status != 0 ? status : status_of(answer), "application/json", text, len);
+    text[len++] = '\n'; /* overwrites the terminating NUL */
+    api_send_bytes(request, status, "application/json", text, len);
     free(text);
     json_decref(answer);
 }
 
-void api_refuse(
+void api_send_error(
     struct evhttp_request *request, int status, const char *code, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX];
@@ -126,17 +118,19 @@ void api_refuse(
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    api_answer(
+    send_json_response(
         request, status,
-        json_pack("{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", code, "text", text_json(text)));
+        json_pack(
+            "{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", code, "text",
+            text_to_json_string(text)));
 }
 
-const char *api_header(struct evhttp_request *request, const char *name)
+const char *api_get_header(struct evhttp_request *request, const char *name)
 {
     return evhttp_find_header(evhttp_request_get_input_headers(request), name);
 }
 
-const char *api_from(struct evhttp_request *request)
+const char *api_client_address(struct evhttp_request *request)
 {
     struct evhttp_connection *connection = evhttp_request_get_connection(request);
     char *address = NULL;
@@ -148,76 +142,77 @@ const char *api_from(struct evhttp_request *request)
     if (address == NULL) {
         return "somewhere";
     }
-    /* Who comes by IPv4 to a socket for both is ::ffff:10.9.0.7 there (RFC 4291, 2.5.5.2). */
+    /* An IPv4 client of a dual-stack socket appears as ::ffff:10.9.0.7 (RFC 4291, 2.5.5.2). */
     return strncmp(address, "::ffff:", 7) == 0 ? address + 7 : address;
 }
 
-/* ---- The page --------------------------------------------------------------------------- */
+/* ---- The web page ------------------------------------------------------------------------ */
 
-bool api_page(struct evhttp_request *request, const char *path)
+bool api_serve_page_file(struct evhttp_request *request, const char *path)
 {
-    const struct page_asset *asset = page_find(path);
+    const struct page_asset *asset = page_find_asset(path);
     struct evkeyvalq *out = evhttp_request_get_output_headers(request);
-    const char *known = api_header(request, "If-None-Match");
-    const char *accepts = api_header(request, "Accept-Encoding");
+    const char *known = api_get_header(request, "If-None-Match");
+    const char *accepts = api_get_header(request, "Accept-Encoding");
     enum evhttp_cmd_type method = evhttp_request_get_command(request);
 
     if (asset == NULL || (method != EVHTTP_REQ_GET && method != EVHTTP_REQ_HEAD)) {
         return false;
     }
-    evhttp_add_header(out, "Content-Security-Policy", page_policy());
+    evhttp_add_header(out, "Content-Security-Policy", page_security_policy());
     evhttp_add_header(out, "Referrer-Policy", "no-referrer");
-    evhttp_add_header(out, "Cache-Control", "no-cache"); /* asked for again, by its ETag */
+    evhttp_add_header(out, "Cache-Control", "no-cache"); /* the browser revalidates by ETag */
     evhttp_add_header(out, "ETag", asset->etag);
     evhttp_add_header(out, "Vary", "Accept-Encoding");
     if (known != NULL && strcmp(known, asset->etag) == 0) {
-        call_end(request, 304, asset->type, NULL);
-    } else if (asset->gzip != NULL && accepts != NULL && strstr(accepts, "gzip") != NULL) {
+        send_reply(request, 304, asset->type, NULL);
+    } else if (accepts != NULL && strstr(accepts, "gzip") != NULL) {
         evhttp_add_header(out, "Content-Encoding", "gzip");
-        api_answer_bytes(request, 200, asset->type, asset->gzip, asset->gzip_len);
+        api_send_bytes(request, 200, asset->type, asset->gzip, asset->gzip_len);
     } else {
-        api_answer_bytes(request, 200, asset->type, asset->plain, asset->plain_len);
+        api_send_bytes(request, 200, asset->type, asset->plain, asset->plain_len);
     }
     return true;
 }
 
-/* ---- Calls ------------------------------------------------------------------------------ */
+/* ---- Clients ----------------------------------------------------------------------------- */
 
 #define JSON_LINES "application/x-ndjson"
 
-static void call_free(struct control_client *client)
+static void free_client(struct control_client *client)
 {
-    control_wait_end(client);
-    if (client->question != NULL) {
-        client->question->client = NULL;
+    control_wait_reset(client);
+    if (client->async != NULL) {
+        client->async->client = NULL;
     }
     DL_DELETE(client->control->clients, client);
-    event_free(client->answered);
+    event_free(client->free_event);
     free(client);
 }
 
-static void on_answered(evutil_socket_t fd, short what, void *arg)
+static void free_client_callback(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    call_free(arg);
+    free_client(arg);
 }
 
-/* One that was waited for has begun. */
-static bool was_refused(const json_t *answer)
+/* Returns true if the command was refused before it began. A response with "took_ms" is for a move
+ * that began and then failed. */
+static bool was_command_refused(const json_t *answer)
 {
-    int status = status_of(answer);
+    int status = http_status_from_json_error(answer);
 
     return status >= 400 && status < 500 && json_object_get(answer, "took_ms") == NULL;
 }
 
-static void send_line(struct control_client *client, const json_t *line)
+static void send_json_line(struct control_client *client, const json_t *line)
 {
     struct evbuffer *chunk = evbuffer_new();
     char *text = json_dumps(line, JSON_COMPACT);
 
     if (!client->streams) {
-        api_answer_begin(client->request, JSON_LINES);
+        api_begin_chunked_response(client->request, JSON_LINES);
         client->streams = true;
     }
     evbuffer_add_printf(chunk, "%s\n", text);
@@ -226,56 +221,56 @@ static void send_line(struct control_client *client, const json_t *line)
     free(text);
 }
 
-void control_send(struct control_client *client, json_t *line)
+void control_send_progress(struct control_client *client, json_t *line)
 {
-    const char *accepts = api_header(client->request, "Accept");
+    const char *accepts = api_get_header(client->request, "Accept");
 
     if (accepts != NULL && strstr(accepts, JSON_LINES) != NULL) {
-        send_line(client, line);
+        send_json_line(client, line);
     }
     json_decref(line);
 }
 
-void control_answer(struct control_client *client, json_t *answer)
+void control_send_response(struct control_client *client, json_t *answer)
 {
-    if (was_refused(answer)) {
-        api_key_forget(client->control->api, client->request);
+    if (was_command_refused(answer)) {
+        api_release_idempotency_key(client->control->api, client->request);
     }
     if (client->streams) {
-        send_line(client, answer);
+        send_json_line(client, answer);
         evhttp_send_reply_end(client->request);
         json_decref(answer);
     } else {
-        api_answer(client->request, 0, answer);
+        send_json_response(client->request, http_status_from_json_error(answer), answer);
     }
     client->request = NULL;
-    event_active(client->answered, EV_TIMEOUT, 0);
+    event_active(client->free_event, EV_TIMEOUT, 0);
 }
 
-void api_call(
-    struct api *api, struct evhttp_request *request, const struct api_person *person,
+void api_run_handler(
+    struct api *api, struct evhttp_request *request, const struct api_caller *caller,
     command_fn *run, const struct command *command)
 {
     struct control_client *client = calloc(1, sizeof *client);
 
     client->control = api->control;
     client->request = request;
-    client->answered = event_new(api->control->setup.base, -1, 0, on_answered, client);
-    client->may_act = person->may_act;
-    snprintf(client->who, sizeof client->who, "%s", person->name);
-    if (person->local) {
+    client->free_event = event_new(api->control->setup.base, -1, 0, free_client_callback, client);
+    client->may_act = caller->may_act;
+    snprintf(client->who, sizeof client->who, "%s", caller->name);
+    if (caller->local) {
         snprintf(client->via, sizeof client->via, "socket");
     } else {
-        snprintf(client->via, sizeof client->via, "API from %.64s", api_from(request));
+        snprintf(client->via, sizeof client->via, "API from %.64s", api_client_address(request));
     }
     DL_APPEND(api->control->clients, client);
     run(client, command);
-    if (client->wait.controller == NULL && client->question == NULL) {
-        call_free(client);
+    if (client->wait.controller == NULL && client->async == NULL) {
+        free_client(client);
     }
 }
 
-void api_calls_free(struct api *api)
+void api_free_clients(struct api *api)
 {
     struct control_client *client, *next;
 
@@ -284,10 +279,10 @@ void api_calls_free(struct api *api)
         if (client->request != NULL && client->streams) {
             evhttp_send_reply_end(client->request);
         } else if (client->request != NULL) {
-            api_refuse(
+            api_send_error(
                 client->request, 503, "refused",
-                "batond is stopping; what has begun goes on when it is back");
+                "batond is stopping; an operation that has begun continues after its restart");
         }
-        call_free(client);
+        free_client(client);
     }
 }

@@ -1,4 +1,4 @@
-/* All requests, as one table; and a request's way from its path to the function that answers it. */
+/* The table of all API requests, and the code that authorises a request and calls its handler. */
 #include "api/http/internal.h"
 
 #include <event2/buffer.h>
@@ -12,78 +12,84 @@ enum role {
     ANYBODY,
     OBSERVER,
     OPERATOR,
-    LOCAL /* An operator on the UNIX socket. A stolen token must not make more of its kind. */
+    /* Access level: only an operator on the UNIX socket, so that a stolen API token can't create
+     * more tokens. */
+    LOCAL
 };
 
-#define GET   EVHTTP_REQ_GET
-#define POST  EVHTTP_REQ_POST
-#define GROUP "/v1/groups/{group}"
-#define ORDER "reason by epoch" /* what every order for a group takes */
+#define GET         EVHTTP_REQ_GET
+#define POST        EVHTTP_REQ_POST
+#define GROUP       "/v1/groups/{group}"
+#define COMMON_KEYS "reason by epoch" /* parameters that every group command accepts */
 
 static const struct route {
     enum evhttp_cmd_type method;
     const char *path;
     enum role role;
     command_fn *run;
-    const char *keys; /* of the query for GET, of the body for POST. NULL: `run` reads the body */
+    /* Accepted parameter names of the query (GET) or body (POST). NULL if the handler parses the
+     * body itself. */
+    const char *keys;
 } routes[] = {
-    {GET, "/healthz", ANYBODY, queries_health, NULL},
-    {GET, "/metrics", OBSERVER, api_metrics, NULL},
-    {GET, "/v1/openapi.json", ANYBODY, api_description, NULL},
-    {GET, "/v1/whoami", OBSERVER, queries_whoami, NULL},
-    {GET, "/v1/machine", OBSERVER, queries_machine, NULL},
-    {GET, "/v1/groups", OBSERVER, queries_status, "group after limit"},
-    {GET, GROUP, OBSERVER, queries_why, ""},
-    {GET, GROUP "/check", OBSERVER, api_check, "format"},
-    {GET, "/v1/history", OBSERVER, queries_history,
+    {GET, "/healthz", ANYBODY, queries_get_health, NULL},
+    {GET, "/metrics", OBSERVER, api_serve_metrics, NULL},
+    {GET, "/v1/openapi.json", ANYBODY, api_serve_openapi, NULL},
+    {GET, "/v1/whoami", OBSERVER, queries_get_caller_identity, NULL},
+    {GET, "/v1/machine", OBSERVER, queries_get_state_machine, NULL},
+    {GET, "/v1/groups", OBSERVER, queries_list_groups, "group after limit"},
+    {GET, GROUP, OBSERVER, queries_get_group, ""},
+    {GET, GROUP "/check", OBSERVER, api_serve_monitoring_check, "format"},
+    {GET, "/v1/history", OBSERVER, queries_get_history,
      "group node kind probe search since until after limit observations"},
-    {GET, "/v1/events", OBSERVER, api_stream, "group observations"},
-    {POST, GROUP "/failover", OPERATOR, actions_failover, "to force wait " ORDER},
-    {POST, GROUP "/failback", OPERATOR, actions_failback, "wait " ORDER},
-    {POST, GROUP "/drill", OPERATOR, actions_drill, "at cancel wait fence node dry_run " ORDER},
-    {POST, GROUP "/pause", OPERATOR, actions_pause, "wait " ORDER},
-    {POST, GROUP "/resume", OPERATOR, actions_resume, ORDER},
-    {POST, GROUP "/confirm-stopped", OPERATOR, actions_confirm_stopped, "node " ORDER},
-    {POST, GROUP "/maintenance", OPERATOR, actions_maintenance, "node until end wait " ORDER},
-    {POST, GROUP "/announce", OPERATOR, actions_announce, ORDER},
-    {POST, GROUP "/alerts", OPERATOR, control_alert, NULL},
+    {GET, "/v1/events", OBSERVER, api_serve_events, "group observations"},
+    {POST, GROUP "/failover", OPERATOR, actions_failover, "to force wait " COMMON_KEYS},
+    {POST, GROUP "/failback", OPERATOR, actions_failback, "wait " COMMON_KEYS},
+    {POST, GROUP "/drill", OPERATOR, actions_run_drill,
+     "at cancel wait fence node dry_run " COMMON_KEYS},
+    {POST, GROUP "/pause", OPERATOR, actions_pause, "wait " COMMON_KEYS},
+    {POST, GROUP "/resume", OPERATOR, actions_resume, COMMON_KEYS},
+    {POST, GROUP "/confirm-stopped", OPERATOR, actions_confirm_stopped, "node " COMMON_KEYS},
+    {POST, GROUP "/maintenance", OPERATOR, actions_set_maintenance,
+     "node until end wait " COMMON_KEYS},
+    {POST, GROUP "/announce", OPERATOR, actions_announce_addresses, COMMON_KEYS},
+    {POST, GROUP "/alerts", OPERATOR, control_receive_alerts, NULL},
     {POST, "/v1/reload", OPERATOR, actions_reload, "reason by"},
     {GET, "/v1/tokens", LOCAL, control_token_list, ""},
     {POST, "/v1/tokens", LOCAL, control_token_add, "name role expires_ms"},
     {POST, "/v1/tokens/remove", LOCAL, control_token_remove, "name"},
 };
 
-/* One request on its way. */
-struct way {
+/* State of one request during routing. */
+struct routing {
     struct api *api;
     struct evhttp_request *request;
     const struct route *route;
     enum api_login login;
-    struct api_person person;
-    char why[256];              /* nobody knows who asks */
-    char group[GROUP_NAME_MAX]; /* what stood for {group} in the path; "": none */
+    struct api_caller caller;
+    char why[256];              /* error message if authentication failed */
+    char group[GROUP_NAME_MAX]; /* value of {group} in the path, or "" */
     struct evkeyvalq query;
 };
 
-/* ---- Its path ----------------------------------------------------------------------------- */
+/* ---- Path matching ------------------------------------------------------------------------- */
 
-static bool read_uri(struct way *way, char *path, size_t size)
+static bool parse_uri(struct routing *routing, char *path, size_t size)
 {
-    const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(way->request);
+    const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(routing->request);
     const char *query = uri != NULL ? evhttp_uri_get_query(uri) : NULL;
     const char *given = uri != NULL ? evhttp_uri_get_path(uri) : NULL;
 
     snprintf(path, size, "%s", given != NULL && given[0] != '\0' ? given : "/");
     if (uri == NULL || (given != NULL && strlen(given) >= size) ||
-        (query != NULL && evhttp_parse_query_str(query, &way->query) != 0)) {
-        api_refuse(way->request, 400, "invalid", "the URL is malformed");
+        (query != NULL && evhttp_parse_query_str(query, &routing->query) != 0)) {
+        api_send_error(routing->request, 400, "invalid", "the URL is malformed");
         return false;
     }
     return true;
 }
 
-/* Does the path lead here? {group} is one part of it, and goes to `group`. */
-static bool matches(const char *pattern, const char *path, char *group, size_t size)
+/* Returns true if `path` matches `pattern`. The segment for {group} is decoded into `group`. */
+static bool match_path(const char *pattern, const char *path, char *group, size_t size)
 {
     const char *hole = strstr(pattern, "{group}"), *rest;
     size_t before = hole != NULL ? (size_t)(hole - pattern) : 0, len, plain_len;
@@ -99,23 +105,23 @@ static bool matches(const char *pattern, const char *path, char *group, size_t s
     }
     name = strndup(path + before, len);
     plain = evhttp_uridecode(name, 0, &plain_len);
-    /* One with a zero in it would look like another. */
+    /* Reject a name with an embedded NUL, which would be mistaken for another name. */
     snprintf(group, size, "%s", strlen(plain) == plain_len ? plain : "");
     free(plain);
     free(name);
     return group[0] != '\0';
 }
 
-/* The route; NULL where there is none, and that has been said. */
-static const struct route *find_route(struct way *way, const char *path)
+/* Returns the route for the path and method. If there is none, sends an error and returns NULL. */
+static const struct route *find_route(struct routing *routing, const char *path)
 {
-    enum evhttp_cmd_type method = evhttp_request_get_command(way->request);
+    enum evhttp_cmd_type method = evhttp_request_get_command(routing->request);
     const struct route *other = NULL;
     size_t i;
 
     for (i = 0; i < sizeof routes / sizeof routes[0]; i++) {
-        if ((routes[i].role == LOCAL && !way->person.local) ||
-            !matches(routes[i].path, path, way->group, sizeof way->group)) {
+        if ((routes[i].role == LOCAL && !routing->caller.local) ||
+            !match_path(routes[i].path, path, routing->group, sizeof routing->group)) {
             continue;
         }
         if (routes[i].method == method ||
@@ -125,192 +131,203 @@ static const struct route *find_route(struct way *way, const char *path)
         other = &routes[i];
     }
     if (other == NULL) {
-        api_refuse(
-            way->request, 404, "not-found", "there is nothing at %.200s; see /v1/openapi.json",
+        api_send_error(
+            routing->request, 404, "not-found", "there is nothing at %.200s; see /v1/openapi.json",
             path);
         return NULL;
     }
     evhttp_add_header(
-        evhttp_request_get_output_headers(way->request), "Allow",
+        evhttp_request_get_output_headers(routing->request), "Allow",
         other->method == EVHTTP_REQ_GET ? "GET, HEAD" : "POST");
-    api_refuse(
-        way->request, 405, "invalid", "%s takes only %s", other->path,
+    api_send_error(
+        routing->request, 405, "invalid", "%s takes only %s", other->path,
         other->method == EVHTTP_REQ_GET ? "GET" : "POST");
     return NULL;
 }
 
-/* ---- Who may ---------------------------------------------------------------------------- */
+/* ---- Authorisation ----------------------------------------------------------------------- */
 
-static bool let_in(struct way *way)
+static bool authorize_request(struct routing *routing)
 {
-    struct evkeyvalq *headers = evhttp_request_get_output_headers(way->request);
-    const char *from = api_from(way->request);
+    struct evkeyvalq *headers = evhttp_request_get_output_headers(routing->request);
+    const char *from = api_client_address(routing->request);
 
-    if (way->route->role == ANYBODY) {
+    if (routing->route->role == ANYBODY) {
         return true;
     }
-    if (way->login == API_WRONG && !api_rate_allows(way->api, from, true)) {
+    if (routing->login == API_BAD_CREDENTIALS && !api_check_rate_limit(routing->api, from, true)) {
         evhttp_add_header(headers, "Retry-After", "1");
-        api_refuse(
-            way->request, 429, "limit",
+        api_send_error(
+            routing->request, 429, "limit",
             "too many wrong tokens from %s: wait some seconds, then send a valid one", from);
         return false;
     }
-    if (way->login != API_KNOWN) {
+    if (routing->login != API_AUTHENTICATED) {
         evhttp_add_header(headers, "WWW-Authenticate", "Bearer realm=\"baton\"");
-        api_refuse(way->request, 401, "unauthorized", "%s", way->why);
+        api_send_error(routing->request, 401, "unauthorized", "%s", routing->why);
         return false;
     }
-    api_visit_known(api_visit_of(way->request));
-    if (way->route->role >= OPERATOR && !way->person.may_act) {
-        api_refuse(
-            way->request, 403, "forbidden", "%s is an observer and may only read; %s",
-            way->person.name,
-            way->person.local ? "only root and the daemon's own user may act: use sudo"
-                              : "an operator may act");
+    api_conn_set_authenticated(routing->request);
+    if (routing->route->role >= OPERATOR && !routing->caller.may_act) {
+        api_send_error(
+            routing->request, 403, "forbidden", "%s has the role observer and may only read; %s",
+            routing->caller.name,
+            routing->caller.local
+                ? "only root and the daemon's own user may send commands: use sudo"
+                : "this request needs the role operator");
         return false;
     }
-    if (way->route->role == OPERATOR && api_is_foreign(way->request)) {
-        api_refuse(
-            way->request, 403, "forbidden",
-            "another site's page made your browser ask for this: refused");
+    if (routing->route->role == OPERATOR && api_is_cross_site(routing->request)) {
+        api_send_error(
+            routing->request, 403, "forbidden",
+            "cross-site request refused: another site's page made your browser send it");
         return false;
     }
     return true;
 }
 
-/* Has whoever asks not asked too often? */
-static bool pay(struct way *way)
+/* Authenticates the caller and applies the rate limit. If exceeded, sends 429 and returns false. */
+static bool authenticate_and_rate_limit(struct routing *routing)
 {
-    const char *from = api_from(way->request);
+    const char *from = api_client_address(routing->request);
     char name[API_RATE_KEY];
 
-    way->login = api_login(way->api, way->request, &way->person, way->why, sizeof way->why);
+    routing->login = api_login(
+        routing->api, routing->request, &routing->caller, routing->why, sizeof routing->why);
     snprintf(
-        name, sizeof name, "%s%s", way->login == API_KNOWN ? "person " : "",
-        way->login == API_KNOWN ? way->person.name : from);
-    if (way->person.local || api_rate_allows(way->api, name, false)) {
+        name, sizeof name, "%s%s", routing->login == API_AUTHENTICATED ? "person " : "",
+        routing->login == API_AUTHENTICATED ? routing->caller.name : from);
+    if (routing->caller.local || api_check_rate_limit(routing->api, name, false)) {
         return true;
     }
-    evhttp_add_header(evhttp_request_get_output_headers(way->request), "Retry-After", "1");
-    api_refuse(
-        way->request, 429, "limit", "more than %d requests a second from %s: wait, and ask less",
-        API_RATE, way->login == API_KNOWN ? way->person.name : from);
+    evhttp_add_header(evhttp_request_get_output_headers(routing->request), "Retry-After", "1");
+    api_send_error(
+        routing->request, 429, "limit",
+        "more than %d requests a second from %s: wait, and send fewer", API_RATE,
+        routing->login == API_AUTHENTICATED ? routing->caller.name : from);
     return false;
 }
 
-/* ---- Its keys ----------------------------------------------------------------------------- */
+/* ---- Parameters ---------------------------------------------------------------------------- */
 
-static json_t *read_query(const struct way *way)
+static json_t *parse_query(const struct routing *routing)
 {
     json_t *given = json_object();
     const struct evkeyval *pair;
 
-    TAILQ_FOREACH(pair, &way->query, next)
+    TAILQ_FOREACH(pair, &routing->query, next)
     {
-        json_object_set_new_nocheck(given, pair->key, text_json(pair->value));
+        json_object_set_new_nocheck(given, pair->key, text_to_json_string(pair->value));
     }
     return given;
 }
 
-/* The body as an object of its own; NULL where it is none, and that has been said. */
-static json_t *read_body(struct way *way)
+/* Parses the body as a JSON object. On error, sends the response and returns NULL. */
+static json_t *parse_body(struct routing *routing)
 {
-    struct evbuffer *input = evhttp_request_get_input_buffer(way->request);
+    struct evbuffer *input = evhttp_request_get_input_buffer(routing->request);
     size_t len = evbuffer_get_length(input);
-    const char *type = api_header(way->request, "Content-Type");
+    const char *type = api_get_header(routing->request, "Content-Type");
     json_error_t where;
     json_t *body;
 
     if (type == NULL || strncasecmp(type, "application/json", 16) != 0) {
-        api_refuse(
-            way->request, 415, "invalid",
+        api_send_error(
+            routing->request, 415, "invalid",
             "Content-Type must be application/json, with a body like {\"reason\":\"…\"}");
         return NULL;
     }
     if (len == 0) {
-        api_refuse(
-            way->request, 400, "invalid", "there is no body; it must be like {\"reason\":\"…\"}");
+        api_send_error(
+            routing->request, 400, "invalid",
+            "there is no body; it must be like {\"reason\":\"…\"}");
         return NULL;
     }
     body =
         json_loadb((const char *)evbuffer_pullup(input, -1), len, JSON_REJECT_DUPLICATES, &where);
     if (body == NULL) {
-        api_refuse(
-            way->request, 400, "invalid", "this is not JSON: line %d: %s", where.line, where.text);
+        api_send_error(
+            routing->request, 400, "invalid", "this is not JSON: line %d: %s", where.line,
+            where.text);
     } else if (!json_is_object(body)) {
-        api_refuse(
-            way->request, 400, "invalid", "the body must be an object, like {\"reason\":\"…\"}");
+        api_send_error(
+            routing->request, 400, "invalid",
+            "the body must be an object, like {\"reason\":\"…\"}");
         json_decref(body);
         return NULL;
     }
     return body;
 }
 
-/* May the order be given? False: that has been said. */
-static bool check_order(struct way *way, const struct command *command)
+/* Checks a command's reason, epoch and Idempotency-Key. On error, responds and returns false. */
+static bool validate_group_command(struct routing *routing, const struct command *command)
 {
-    struct baton_error ignored;
-    const struct controller *controller = control_find(way->api->control, way->group, &ignored);
+    const struct controller *controller =
+        control_find_group(routing->api->control, routing->group, NULL);
     const struct group *group = controller != NULL ? controller_group(controller) : NULL;
     const char *reason = command->reason != NULL ? command->reason : "";
 
-    if (way->route->keys != NULL && !way->person.local && reason[strspn(reason, " ")] == '\0') {
-        api_refuse(
-            way->request, 400, "invalid",
-            "an action needs a \"reason\": it is what the next person reads in the history");
+    if (routing->route->keys != NULL && !routing->caller.local &&
+        reason[strspn(reason, " ")] == '\0') {
+        api_send_error(
+            routing->request, 400, "invalid",
+            "an action needs a \"reason\", which is recorded in the history");
         return false;
     }
     if (group != NULL && command->epoch >= 0 && group->epoch != command->epoch) {
-        api_refuse(
-            way->request, 409, "refused",
-            "%s has moved since you looked: its epoch is %lld, not %lld; look again, and decide "
-            "again",
+        api_send_error(
+            routing->request, 409, "refused",
+            "%s has moved since you read its status: its epoch is %lld, not %lld; check the "
+            "status, and decide again",
             group->name, (long long)group->epoch, (long long)command->epoch);
         return false;
     }
-    return api_key_is_new(way->api, way->request);
+    return api_claim_idempotency_key(routing->api, routing->request);
 }
 
-static void take_request(struct way *way)
+static void dispatch_request(struct routing *routing)
 {
-    const struct route *route = way->route;
-    struct world *world = way->api->control->setup.world;
+    const struct route *route = routing->route;
+    struct world *world = routing->api->control->setup.world;
     bool posts = route->method == POST;
     struct baton_error error;
     struct command command;
     json_t *given;
 
-    if (evbuffer_get_length(evhttp_request_get_input_buffer(way->request)) > API_BODY_MAX) {
-        api_refuse(way->request, 413, "limit", "a request has at most 64 KiB");
+    if (evbuffer_get_length(evhttp_request_get_input_buffer(routing->request)) > API_BODY_MAX) {
+        api_send_error(
+            routing->request, 413, "limit", "the request body is too large: the limit is 64 KiB");
         return;
     }
-    given = route->keys == NULL ? json_object() : posts ? read_body(way) : read_query(way);
+    given = route->keys == NULL ? json_object()
+            : posts             ? parse_body(routing)
+                                : parse_query(routing);
     if (given == NULL) {
         return;
     }
-    if (command_read(given, !posts, route->keys, world->ops->wall_ms(world), &command, &error) !=
-        BATON_OK) {
-        api_refuse(way->request, 400, "invalid", "%s", error.text);
-    } else if (!posts || check_order(way, &command)) {
-        command.group = way->group[0] != '\0' ? way->group : command.group;
-        api_call(way->api, way->request, &way->person, route->run, &command);
+    if (command_parse_parameters(
+            given, !posts, route->keys, world->ops->wall_ms(world), &command, &error) != BATON_OK) {
+        api_send_error(routing->request, 400, "invalid", "%s", error.text);
+    } else if (!posts || validate_group_command(routing, &command)) {
+        command.group = routing->group[0] != '\0' ? routing->group : command.group;
+        api_run_handler(routing->api, routing->request, &routing->caller, route->run, &command);
     }
     json_decref(given);
 }
 
-void api_route(struct evhttp_request *request, void *arg)
+void api_route_request(struct evhttp_request *request, void *arg)
 {
-    struct way way = {.api = arg, .request = request};
+    struct routing routing = {.api = arg, .request = request};
     char path[512];
 
-    TAILQ_INIT(&way.query);
+    TAILQ_INIT(&routing.query);
     api_suspend_idle_timeout(request);
-    if (pay(&way) && read_uri(&way, path, sizeof path) && !api_page(request, path)) {
-        way.route = find_route(&way, path);
-        if (way.route != NULL && let_in(&way)) {
-            take_request(&way);
+    if (authenticate_and_rate_limit(&routing) && parse_uri(&routing, path, sizeof path) &&
+        !api_serve_page_file(request, path)) {
+        routing.route = find_route(&routing, path);
+        if (routing.route != NULL && authorize_request(&routing)) {
+            dispatch_request(&routing);
         }
     }
-    evhttp_clear_headers(&way.query);
+    evhttp_clear_headers(&routing.query);
 }

@@ -1,4 +1,4 @@
-/* The UNIX socket: its file, and how many may be connected to it. */
+/* Creates the UNIX control socket, and limits the number of its connections. */
 #include "api/http/internal.h"
 
 #include <errno.h>
@@ -16,23 +16,22 @@
 
 struct api_socket {
     struct evhttp *http;
-    struct evconnlistener *listener; /* of `http` */
-    /* The last connection. evhttp gives it its descriptor after `on_client`: then it is counted. */
+    struct evconnlistener *listener; /* owned by `http` */
+    /* The newest connection, not yet counted: evhttp sets its descriptor only after
+     * create_connection_bufferevent has returned. */
     struct bufferevent *newest;
     struct event *count;
-    /* evhttp does not say when it closes one, so each is known again by its inode. */
+    /* Open connections. evhttp does not report a close, so each is identified by its inode. */
     struct connection {
         int fd;
-        ino_t inode; /* 0: there has been none */
+        ino_t inode; /* inode of the connection's socket; 0 if never used */
     } connection[CONTROL_CLIENTS_MAX];
     char *path;
     bool made;
-    unsigned long long device, inode; /* of the socket file that was made */
+    unsigned long long device, inode; /* identify the socket file that this daemon created */
 };
 
-/* ---- Clients -------------------------------------------------------------------------- */
-
-static bool is_open(const struct connection *connection)
+static bool is_connection_open(const struct connection *connection)
 {
     struct pollfd hung_up = {.fd = connection->fd};
     struct stat status;
@@ -42,46 +41,40 @@ static bool is_open(const struct connection *connection)
            poll(&hung_up, 1, 0) == 0;
 }
 
-int api_socket_clients(const struct api_socket *socket)
+int api_socket_count_clients(const struct api_socket *socket)
 {
     int count = 0;
 
     for (int i = 0; i < CONTROL_CLIENTS_MAX; i++) {
-        count += is_open(&socket->connection[i]);
+        count += is_connection_open(&socket->connection[i]);
     }
     return count;
 }
 
-/* Past evhttp, which then finds the connection at its end. */
-static void turn_away(int fd, const char *text)
+static void admit_or_reject_new_connection(struct api_socket *socket)
 {
-    ssize_t n = send(fd, text, strlen(text), MSG_DONTWAIT | MSG_NOSIGNAL);
-
-    (void)n;
-    shutdown(fd, SHUT_RDWR);
-}
-
-static void count_newest(struct api_socket *socket)
-{
+    static const char busy[] =
+        "HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\n\r\n"
+        "{\"ok\":false,\"error\":{\"code\":\"limit\",\"text\":\"too many clients at "
+        "once; close one, or try again\"}}\n";
     int fd = socket->newest != NULL ? bufferevent_getfd(socket->newest) : -1, place = 0;
-    struct api_person person;
+    struct api_caller caller;
     struct stat status;
 
-    if (fd >= 0 && fstat(fd, &status) == 0 && api_login_local(fd, &person)) {
-        int room = person.may_act ? CONTROL_CLIENTS_MAX : CONTROL_LOOKERS_MAX;
+    if (fd >= 0 && fstat(fd, &status) == 0 && api_identify_socket_peer(fd, &caller)) {
+        int room = caller.may_act ? CONTROL_CLIENTS_MAX : CONTROL_READERS_MAX;
 
-        while (place < room && is_open(&socket->connection[place])) {
+        while (place < room && is_connection_open(&socket->connection[place])) {
             place++;
         }
-        /* evhttp has asked for that, too, but does not notice if the kernel refuses. */
+        /* Enable reading again: evhttp did so too, but does not notice if the kernel refuses. */
         if (place < room && bufferevent_enable(socket->newest, EV_READ) == 0) {
             socket->connection[place] = (struct connection){fd, status.st_ino};
         } else {
             bufferevent_disable(socket->newest, EV_READ);
-            turn_away(
-                fd, "HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\n\r\n"
-                    "{\"ok\":false,\"error\":{\"code\":\"limit\",\"text\":\"too many clients at "
-                    "once; close one, or try again\"}}\n");
+            /* Respond directly and shut the socket down; evhttp then sees EOF. */
+            (void)send(fd, busy, strlen(busy), MSG_DONTWAIT | MSG_NOSIGNAL);
+            shutdown(fd, SHUT_RDWR);
             bufferevent_trigger_event(socket->newest, BEV_EVENT_READING | BEV_EVENT_EOF, 0);
         }
     }
@@ -91,61 +84,58 @@ static void count_newest(struct api_socket *socket)
     }
 }
 
-static void on_count(evutil_socket_t fd, short what, void *arg)
+static void on_admit_connection_event(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    count_newest(arg);
+    admit_or_reject_new_connection(arg);
 }
 
-static struct bufferevent *on_client(struct event_base *base, void *arg)
+static struct bufferevent *create_connection_bufferevent(struct event_base *base, void *arg)
 {
     struct api_socket *socket = arg;
     struct bufferevent *stream = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
 
-    count_newest(socket);
+    admit_or_reject_new_connection(socket);
     bufferevent_incref(stream);
     socket->newest = stream;
     event_active(socket->count, EV_TIMEOUT, 0);
     return stream;
 }
 
-void api_socket_tick(struct api_socket *socket)
+void api_socket_enable_listener(struct api_socket *socket)
 {
     evconnlistener_enable(socket->listener);
 }
 
-/* ---- The socket file ------------------------------------------------------------------ */
-
-/* Make the folder that the socket lies in; only its last part. */
-static enum baton_err make_folder(const char *socket_path, struct baton_error *error)
+/* Creates the socket's directory, but not its parents. */
+static enum baton_err make_socket_directory(const char *socket_path, struct baton_error *error)
 {
-    char folder[sizeof((struct sockaddr_un *)0)->sun_path];
+    char directory[sizeof((struct sockaddr_un *)0)->sun_path];
     char *slash;
 
-    snprintf(folder, sizeof folder, "%s", socket_path);
-    slash = strrchr(folder, '/');
-    if (slash == NULL || slash == folder) {
+    snprintf(directory, sizeof directory, "%s", socket_path);
+    slash = strrchr(directory, '/');
+    if (slash == NULL || slash == directory) {
         return BATON_OK;
     }
     *slash = '\0';
-    if (mkdir(folder, 0755) == 0) {
-        /* The daemon's umask is stricter; who may look must be able to get here. */
-        if (chmod(folder, 0755) != 0) {
-            return baton_fail(error, BATON_IO, "%s: %s", folder, strerror(errno));
+    if (mkdir(directory, 0755) == 0) {
+        /* The daemon's umask is stricter, but read-only users must be able to reach the socket. */
+        if (chmod(directory, 0755) != 0) {
+            return baton_fail(error, BATON_IO, "%s: %s", directory, strerror(errno));
         }
-        return BATON_OK;
-    }
-    if (errno != EEXIST) {
+    } else if (errno != EEXIST) {
         return baton_fail(
-            error, BATON_IO, "%s: can't make this folder for the control socket: %s", folder,
+            error, BATON_IO, "%s: can't make this directory for the control socket: %s", directory,
             strerror(errno));
     }
     return BATON_OK;
 }
 
-/* Out of the way with a socket file that nobody answers on, and with nothing else. */
-static enum baton_err clear_path(const struct sockaddr_un *address, struct baton_error *error)
+/* Removes a stale socket file. Fails if the path is not a socket, or a daemon listens on it. */
+static enum baton_err remove_stale_socket(
+    const struct sockaddr_un *address, struct baton_error *error)
 {
     struct stat status;
     int fd, failed;
@@ -160,7 +150,7 @@ static enum baton_err clear_path(const struct sockaddr_un *address, struct baton
     }
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
-        return baton_fail(error, BATON_IO, "no socket: %s", strerror(errno));
+        return baton_fail(error, BATON_IO, "can't create a socket: %s", strerror(errno));
     }
     failed = connect(fd, (const struct sockaddr *)address, sizeof *address) == 0 ? 0 : errno;
     close(fd);
@@ -177,7 +167,7 @@ static enum baton_err clear_path(const struct sockaddr_un *address, struct baton
     return BATON_OK;
 }
 
-static enum baton_err open_socket(struct api_socket *to, int *out, struct baton_error *error)
+static enum baton_err bind_unix_socket(struct api_socket *to, int *out, struct baton_error *error)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct stat status;
@@ -191,18 +181,18 @@ static enum baton_err open_socket(struct api_socket *to, int *out, struct baton_
             sizeof address.sun_path - 1);
     }
     snprintf(address.sun_path, sizeof address.sun_path, "%s", to->path);
-    err = make_folder(to->path, error);
+    err = make_socket_directory(to->path, error);
     if (err == BATON_OK) {
-        err = clear_path(&address, error);
+        err = remove_stale_socket(&address, error);
     }
     if (err != BATON_OK) {
         return err;
     }
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
-        return baton_fail(error, BATON_IO, "no socket: %s", strerror(errno));
+        return baton_fail(error, BATON_IO, "can't create a socket: %s", strerror(errno));
     }
-    mask = umask(0117); /* 0660 from its first moment */
+    mask = umask(0117); /* creates the file with mode 0660 atomically */
     bound = bind(fd, (struct sockaddr *)&address, sizeof address);
     umask(mask);
     if (bound != 0 || lstat(to->path, &status) != 0) {
@@ -218,18 +208,6 @@ static enum baton_err open_socket(struct api_socket *to, int *out, struct baton_
     return BATON_OK;
 }
 
-static void remove_socket(const struct api_socket *socket)
-{
-    struct stat status;
-
-    if (socket->made && lstat(socket->path, &status) == 0 && status.st_dev == socket->device &&
-        status.st_ino == socket->inode) {
-        unlink(socket->path);
-    }
-}
-
-/* ---- The calls ------------------------------------------------------------------------ */
-
 enum baton_err api_socket_open(struct api *api, const char *path, struct baton_error *error)
 {
     struct api_socket *socket = api->socket = calloc(1, sizeof *socket);
@@ -237,9 +215,9 @@ enum baton_err api_socket_open(struct api *api, const char *path, struct baton_e
     int fd = -1;
 
     socket->path = strdup(path);
-    socket->http = api_server_new(api);
-    socket->count = event_new(base, -1, 0, on_count, socket);
-    if (open_socket(socket, &fd, error) != BATON_OK) {
+    socket->http = api_create_http_server(api);
+    socket->count = event_new(base, -1, 0, on_admit_connection_event, socket);
+    if (bind_unix_socket(socket, &fd, error) != BATON_OK) {
         return error->code;
     }
     socket->listener =
@@ -249,21 +227,26 @@ enum baton_err api_socket_open(struct api *api, const char *path, struct baton_e
         close(fd);
         return BATON_IO;
     }
-    evhttp_set_bevcb(socket->http, on_client, socket);
+    evhttp_set_bevcb(socket->http, create_connection_bufferevent, socket);
     evhttp_bind_listener(socket->http, socket->listener);
-    evconnlistener_set_error_cb(socket->listener, api_listener_rests);
+    evconnlistener_set_error_cb(socket->listener, api_disable_listener_on_error);
     return BATON_OK;
 }
 
 void api_socket_free(struct api_socket *socket)
 {
+    struct stat status;
+
     if (socket == NULL) {
         return;
     }
-    count_newest(socket);
+    admit_or_reject_new_connection(socket);
     evhttp_free(socket->http);
     event_free(socket->count);
-    remove_socket(socket);
+    if (socket->made && lstat(socket->path, &status) == 0 && status.st_dev == socket->device &&
+        status.st_ino == socket->inode) {
+        unlink(socket->path);
+    }
     free(socket->path);
     free(socket);
 }

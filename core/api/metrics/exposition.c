@@ -1,5 +1,6 @@
-/* Prometheus' text format 0.0.4: a growing text, written without a float or a locale. */
+/* Writes Prometheus' text format 0.0.4 to a growing buffer, without floating point or locale. */
 #include "api/metrics/metrics_internal.h"
+#include "base/text.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +8,7 @@
 #define FIRST_SIZE (16 * 1024)
 #define NUMBER_MAX 32
 
-static void page_put(struct metrics_page *page, const char *text, size_t len)
+static void append_bytes(struct metrics_page *page, const char *text, size_t len)
 {
     if (page->len + len > page->size) {
         page->size = page->size > 0 ? page->size * 2 : FIRST_SIZE;
@@ -20,13 +21,13 @@ static void page_put(struct metrics_page *page, const char *text, size_t len)
     page->len += len;
 }
 
-static void put_text(struct metrics_page *page, const char *text)
+static void append_text(struct metrics_page *page, const char *text)
 {
-    page_put(page, text, strlen(text));
+    append_bytes(page, text, strlen(text));
 }
 
-/* `value` / `scale` in decimals, without zeros at its end. Returns its first byte in `text`. */
-static const char *number(int64_t value, int64_t scale, char text[NUMBER_MAX])
+/* Formats `value` / `scale` as a decimal without trailing zeros. Returns a pointer into `text`. */
+static const char *format_decimal(int64_t value, int64_t scale, char text[NUMBER_MAX])
 {
     uint64_t rest = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
     char *at = &text[NUMBER_MAX - 1];
@@ -52,21 +53,16 @@ static const char *number(int64_t value, int64_t scale, char text[NUMBER_MAX])
     return at;
 }
 
-void exposition_head(
+void exposition_write_header(
     struct metrics_page *page, const char *name, const char *type, const char *help)
 {
-    put_text(page, "# HELP ");
-    put_text(page, name);
-    put_text(page, " ");
-    put_text(page, help);
-    put_text(page, "\n# TYPE ");
-    put_text(page, name);
-    put_text(page, " ");
-    put_text(page, type);
-    put_text(page, "\n");
+    char *text = text_format_alloc("# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+
+    append_text(page, text);
+    free(text);
 }
 
-void exposition_label(struct metrics_labels *labels, const char *name, const char *value)
+void exposition_add_label(struct metrics_labels *labels, const char *name, const char *value)
 {
     char *text = labels->text;
     size_t len = labels->len, room = sizeof labels->text - 2, i;
@@ -88,7 +84,7 @@ void exposition_label(struct metrics_labels *labels, const char *name, const cha
         if (byte == '\n') {
             byte = 'n';
         } else if ((unsigned char)byte >= 0x80) {
-            byte = '?'; /* names are ASCII, and an error may be cut inside a character */
+            byte = '?'; /* keep label values ASCII: a text may be cut inside a UTF-8 character */
         }
         text[len++] = byte;
     }
@@ -96,43 +92,32 @@ void exposition_label(struct metrics_labels *labels, const char *name, const cha
     labels->len = len;
 }
 
-static void put_line(
+static void append_sample_line(
     struct metrics_page *page, const char *name, const char *suffix,
     const struct metrics_labels *labels, const char *value)
 {
-    put_text(page, name);
-    put_text(page, suffix);
+    append_text(page, name);
+    append_text(page, suffix);
     if (labels != NULL && labels->len > 0) {
-        page_put(page, "{", 1);
-        page_put(page, labels->text, labels->len);
-        page_put(page, "}", 1);
+        append_bytes(page, "{", 1);
+        append_bytes(page, labels->text, labels->len);
+        append_bytes(page, "}", 1);
     }
-    page_put(page, " ", 1);
-    put_text(page, value);
-    page_put(page, "\n", 1);
+    append_bytes(page, " ", 1);
+    append_text(page, value);
+    append_bytes(page, "\n", 1);
 }
 
-void exposition_value(
+void exposition_write_sample(
     struct metrics_page *page, const char *name, const struct metrics_labels *labels, int64_t value,
     int64_t scale)
 {
     char text[NUMBER_MAX];
 
-    put_line(page, name, "", labels, number(value, scale, text));
+    append_sample_line(page, name, "", labels, format_decimal(value, scale, text));
 }
 
-void exposition_one(
-    struct metrics_page *page, const char *name, struct metrics_labels *labels, const char *label,
-    const char *text, int64_t value)
-{
-    size_t len = labels->len;
-
-    exposition_label(labels, label, text);
-    exposition_value(page, name, labels, value, 1);
-    labels->len = len;
-}
-
-void exposition_histogram(
+void exposition_write_histogram(
     struct metrics_page *page, const char *name, struct metrics_labels *labels,
     const int64_t *bound, const int64_t *count, int n, int64_t sum, int64_t scale)
 {
@@ -143,10 +128,10 @@ void exposition_histogram(
 
     for (i = 0; i <= n; i++) {
         all += count[i];
-        exposition_label(labels, "le", i < n ? number(bound[i], scale, text) : "+Inf");
-        put_line(page, name, "_bucket", labels, number(all, 1, text));
+        exposition_add_label(labels, "le", i < n ? format_decimal(bound[i], scale, text) : "+Inf");
+        append_sample_line(page, name, "_bucket", labels, format_decimal(all, 1, text));
         labels->len = len;
     }
-    put_line(page, name, "_sum", labels, number(sum, scale, text));
-    put_line(page, name, "_count", labels, number(all, 1, text));
+    append_sample_line(page, name, "_sum", labels, format_decimal(sum, scale, text));
+    append_sample_line(page, name, "_count", labels, format_decimal(all, 1, text));
 }

@@ -1,4 +1,4 @@
-/* What is counted: from the controllers' news, and as time passes. */
+/* Maintains the metrics' counters and histograms, from the groups' events and from elapsed time. */
 #include "api/metrics/metrics_internal.h"
 #include "api/status/node_view.h"
 
@@ -13,21 +13,16 @@ const int64_t metrics_duration_ms[METRICS_DURATIONS] = {500,   1000,  2000,  500
 const enum group_move_kind metrics_kinds[METRICS_KINDS] = {
     GROUP_MOVE_FAILOVER, GROUP_MOVE_FAILBACK, GROUP_MOVE_MANUAL, GROUP_MOVE_START};
 
-struct metrics *metrics_new(
-    struct world *world, struct controller *const *controller, int n_controllers)
+struct metrics *metrics_new(struct world *world)
 {
     struct metrics *metrics = calloc(1, sizeof *metrics);
-    int i;
 
     metrics->world = world;
     metrics->began_wall_ms = world->ops->wall_ms(world);
-    for (i = 0; i < n_controllers; i++) {
-        metrics_add(metrics, controller[i]);
-    }
     return metrics;
 }
 
-void metrics_add(struct metrics *metrics, const struct controller *controller)
+void metrics_add_group(struct metrics *metrics, const struct controller *controller)
 {
     struct metrics_group *m = calloc(1, sizeof *m);
 
@@ -38,20 +33,20 @@ void metrics_add(struct metrics *metrics, const struct controller *controller)
     HASH_ADD_PTR(metrics->groups, controller, m);
 }
 
-static void forget(struct metrics *metrics, struct metrics_group *m)
+static void free_group_metrics(struct metrics *metrics, struct metrics_group *m)
 {
     HASH_DEL(metrics->groups, m);
     free(m->probe);
     free(m);
 }
 
-void metrics_remove(struct metrics *metrics, const struct controller *controller)
+void metrics_remove_group(struct metrics *metrics, const struct controller *controller)
 {
     struct metrics_group *gone;
 
     HASH_FIND_PTR(metrics->groups, &controller, gone);
     if (gone != NULL) {
-        forget(metrics, gone);
+        free_group_metrics(metrics, gone);
     }
 }
 
@@ -64,14 +59,14 @@ void metrics_free(struct metrics *metrics)
     }
     HASH_ITER(hh, metrics->groups, m, next)
     {
-        forget(metrics, m);
+        free_group_metrics(metrics, m);
     }
     free(metrics);
 }
 
-/* ---- Probes, which a reload may change ---------------------------------------------------- */
+/* ---- Probe counters ------------------------------------------------------------------------ */
 
-static bool fits(const struct metrics_group *m, const struct group *group)
+static bool has_same_probes(const struct metrics_group *m, const struct group *group)
 {
     int i;
 
@@ -86,7 +81,7 @@ static bool fits(const struct metrics_group *m, const struct group *group)
     return true;
 }
 
-static void take_over(
+static void copy_probe_counters(
     struct metrics_probe *probe, const char *name, const struct metrics_group *m, int node)
 {
     int i;
@@ -100,15 +95,15 @@ static void take_over(
     memcpy(probe->name, name, sizeof probe->name);
 }
 
-/* What was counted of a probe that keeps its name is kept. */
-static void metrics_follow(struct metrics_group *m, const struct group *group)
+/* Rebuilds the probe counters after a reload. A probe that keeps its name keeps its counts. */
+static void rebuild_probe_counters(struct metrics_group *m, const struct group *group)
 {
     int n_probes = group->rules.n_probes, node, i;
     struct metrics_probe *probe = calloc((size_t)(group->n_nodes * n_probes) + 1, sizeof probe[0]);
 
     for (node = 0; node < group->n_nodes; node++) {
         for (i = 0; i < n_probes; i++) {
-            take_over(&probe[node * n_probes + i], group->rules.probe[i].name, m, node);
+            copy_probe_counters(&probe[node * n_probes + i], group->rules.probe[i].name, m, node);
         }
     }
     free(m->probe);
@@ -116,7 +111,7 @@ static void metrics_follow(struct metrics_group *m, const struct group *group)
     m->n_probes = n_probes;
 }
 
-static int slot_of(const int64_t *bound, int n, int64_t value)
+static int find_histogram_bucket(const int64_t *bound, int n, int64_t value)
 {
     int i = 0;
 
@@ -126,27 +121,28 @@ static int slot_of(const int64_t *bound, int n, int64_t value)
     return i;
 }
 
-static void observed(
-    struct metrics_group *m, const struct group *group, const struct group_record *news)
+static void count_probe_result(
+    struct metrics_group *m, const struct group *group, const struct group_record *record)
 {
-    const struct group_health *health = &group->node[news->node].health[news->probe];
+    const struct group_health *health = &group->node[record->node].health[record->probe];
     struct metrics_probe *probe;
 
-    if (news->probe >= m->n_probes ||
-        strcmp(m->probe[news->probe].name, group->rules.probe[news->probe].name) != 0) {
-        metrics_follow(m, group);
+    if (record->probe >= m->n_probes ||
+        strcmp(m->probe[record->probe].name, group->rules.probe[record->probe].name) != 0) {
+        rebuild_probe_counters(m, group);
     }
-    probe = &m->probe[news->node * m->n_probes + news->probe];
+    probe = &m->probe[record->node * m->n_probes + record->probe];
     probe->outcomes[health->last]++;
     if (health->last != GROUP_UNKNOWN) {
-        probe->latencies[slot_of(metrics_latency_us, METRICS_LATENCIES, health->latency_us)]++;
+        probe->latencies[find_histogram_bucket(
+            metrics_latency_us, METRICS_LATENCIES, health->latency_us)]++;
         probe->latency_us += health->latency_us;
     }
 }
 
-/* ---- Handovers ------------------------------------------------------------------------------ */
+/* ---- Moves ---------------------------------------------------------------------------------- */
 
-static void metrics_ended(struct metrics_group *m, enum group_notice notice, int64_t now_ms)
+static void count_finished_move(struct metrics_group *m, enum group_notice notice, int64_t now_ms)
 {
     struct metrics_moves *moves;
     int64_t took_ms = now_ms - m->began_ms;
@@ -157,14 +153,15 @@ static void metrics_ended(struct metrics_group *m, enum group_notice notice, int
     moves = &m->moves[m->moving];
     moves->ends[notice - GROUP_NOTICE_COMPLETED]++;
     if (notice == GROUP_NOTICE_COMPLETED) {
-        moves->durations[slot_of(metrics_duration_ms, METRICS_DURATIONS, took_ms)]++;
+        moves->durations[find_histogram_bucket(metrics_duration_ms, METRICS_DURATIONS, took_ms)]++;
         moves->duration_ms += took_ms;
     }
     m->moving = -1;
 }
 
-/* The next one may have begun when the end of the one before is told: then this one is told too. */
-static void follow_plan(struct metrics_group *m, const struct group *group)
+/* Remembers the kind and start time of the running move. The next move may already have begun when
+ * the end of the previous one is reported. */
+static void record_move_kind_and_start_time(struct metrics_group *m, const struct group *group)
 {
     int i;
 
@@ -176,58 +173,49 @@ static void follow_plan(struct metrics_group *m, const struct group *group)
     }
 }
 
-static void noticed(struct metrics_group *m, const struct group_record *news, int64_t now_ms)
-{
-    assert(news->notice < METRICS_NOTICES);
-    m->notices[news->notice]++;
-    if (news->notice == GROUP_NOTICE_COMPLETED || news->notice == GROUP_NOTICE_CANCELLED ||
-        news->notice == GROUP_NOTICE_FAILED) {
-        metrics_ended(m, news->notice, now_ms);
-    }
-}
+/* ---- Outage time ---------------------------------------------------------------------------- */
 
-/* ---- The outage ----------------------------------------------------------------------------- */
-
-static bool is_out(const struct controller *controller)
+static bool is_service_down(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
-    struct controller_sight sight;
+    struct controller_peer_visibility peer_view;
     struct group_node copy;
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (node_view_node(controller, i, &copy)->state == FSM_ACTIVE) {
-            return node_view_serves(controller) == GROUP_NO;
+        if (node_view_get_node_for_display(controller, i, &copy)->state == FSM_ACTIVE) {
+            return node_view_is_serving(controller) == GROUP_NO;
         }
     }
-    controller_sight(controller, &sight);
-    return group->phase == GROUP_RUNNING && !sight.blind;
+    controller_get_peer_data_staleness(controller, &peer_view);
+    return group->phase == GROUP_RUNNING && !peer_view.service_unknown;
 }
 
-/* What was so until now counts; what is so now counts from now on. */
-static void count_outage(struct metrics_group *m, int64_t now_ms)
+/* Adds the time since the last call to the outage total if the service was down, and notes whether
+ * it is down now. */
+static void accumulate_outage_time(struct metrics_group *m, int64_t now_ms)
 {
-    if (m->out) {
-        m->out_ms += now_ms - m->counted_ms;
+    if (m->down) {
+        m->down_ms += now_ms - m->counted_ms;
     }
     m->counted_ms = now_ms;
-    m->out = is_out(m->controller);
+    m->down = is_service_down(m->controller);
 }
 
-/* ---- The calls ------------------------------------------------------------------------------ */
+/* ---- Public functions ----------------------------------------------------------------------- */
 
-void metrics_review(struct metrics *metrics, struct metrics_group *m)
+void metrics_update_outage_and_probes(struct metrics *metrics, struct metrics_group *m)
 {
     const struct group *group = controller_group(m->controller);
 
-    count_outage(m, world_now_ms(metrics->world));
-    if (!fits(m, group)) {
-        metrics_follow(m, group);
+    accumulate_outage_time(m, world_now_ms(metrics->world));
+    if (!has_same_probes(m, group)) {
+        rebuild_probe_counters(m, group);
     }
 }
 
-void metrics_news(
-    struct metrics *metrics, const struct controller *controller, const struct group_record *news)
+void metrics_count_group_event(
+    struct metrics *metrics, const struct controller *controller, const struct group_record *record)
 {
     const struct group *group = controller_group(controller);
     struct metrics_group *m;
@@ -235,16 +223,21 @@ void metrics_news(
 
     HASH_FIND_PTR(metrics->groups, &controller, m);
     if (m == NULL) {
-        return; /* it is being made */
+        return;
     }
-    if (news->kind == GROUP_REC_OBSERVED) {
-        observed(m, group, news);
+    if (record->kind == GROUP_REC_OBSERVED) {
+        count_probe_result(m, group, record);
         return;
     }
     now_ms = world_now_ms(metrics->world);
-    count_outage(m, now_ms);
-    if (group_record_is_notice(news)) {
-        noticed(m, news, now_ms);
+    accumulate_outage_time(m, now_ms);
+    if (group_record_is_notice(record)) {
+        assert(record->notice < METRICS_NOTICES);
+        m->notices[record->notice]++;
+        if (record->notice == GROUP_NOTICE_COMPLETED || record->notice == GROUP_NOTICE_CANCELLED ||
+            record->notice == GROUP_NOTICE_FAILED) {
+            count_finished_move(m, record->notice, now_ms);
+        }
     }
-    follow_plan(m, group);
+    record_move_kind_and_start_time(m, group);
 }

@@ -1,13 +1,11 @@
-/* What monitoring systems read: Prometheus' text format 0.0.4.
+/* Exports metrics in Prometheus' text format 0.0.4.
  *
- * It hears the controllers' news and counts what they don't keep: how long probes and handovers
- * took, and how long no node was Active. All else is read from the groups as they are when it is
- * asked. It decides nothing and opens nothing but /proc.
+ * This module counts from the controllers' records what the controllers do not keep: the duration
+ * of probes and moves, and how long no node was Active. All other values are read from the groups
+ * during a scrape. It opens no files except in /proc.
  *
- * A label holds a name of the configuration, of a policy or of a list in C, never a text that
- * changes, so the number of series is bounded by them. baton-monitoring(7) has each metric in a
- * table, which a test compares with metrics_names.
- */
+ * Labels hold names from the configuration, a policy or a C enum, so the number of series is
+ * bounded. baton-metrics(7) lists each metric, and a test compares that list with the output. */
 #ifndef BATON_API_METRICS_METRICS_H
 #define BATON_API_METRICS_METRICS_H
 
@@ -18,31 +16,31 @@
 
 struct metrics;
 
-/* `controller` is borrowed, the array too. */
-struct metrics *metrics_new(
-    struct world *world, struct controller *const *controller, int n_controllers);
-void metrics_free(struct metrics *metrics); /* NULL is fine */
+struct metrics *metrics_new(struct world *world);
+void metrics_free(struct metrics *metrics); /* accepts NULL */
 
-/* There is one more controller; and one less. */
-void metrics_add(struct metrics *metrics, const struct controller *controller);
-void metrics_remove(struct metrics *metrics, const struct controller *controller);
+/* Start and stop keeping metrics for a controller's group. The controller is borrowed. */
+void metrics_add_group(struct metrics *metrics, const struct controller *controller);
+void metrics_remove_group(struct metrics *metrics, const struct controller *controller);
 
-/* Something happened. Cheap: each observation of a probe comes through here. */
-void metrics_news(
-    struct metrics *metrics, const struct controller *controller, const struct group_record *news);
+/* Updates the metrics from a group's event record. Must be cheap: it runs for every probe
+ * result. */
+void metrics_count_group_event(
+    struct metrics *metrics, const struct controller *controller,
+    const struct group_record *record);
 
-/* What it is told when it is asked. */
+/* Daemon-wide values that the caller supplies for a Prometheus scrape. */
 struct metrics_facts {
     const char *version;
-    int socket_clients, api_clients; /* connected now */
-    int64_t journal_errors;          /* writes that failed, since the start */
-    bool shares, proven;             /* one of several controllers; its lease holds */
+    int socket_clients, api_clients; /* open connections */
+    int64_t journal_write_errors;    /* failed journal writes since startup */
+    bool in_pool, lease_valid;       /* is in a controller pool; its etcd lease is valid */
 };
 
-/* The metrics of a thousand groups are 20 MB. They are written piece by piece, so that what else
- * there is to do is done in between: each is some `want` bytes of whole lines, ASCII. `*at` is 0 at
- * first, moves on, and is 0 again when nothing more comes. free() it. */
-char *metrics_text(
+/* Returns the next chunk of metrics: about `want` bytes of complete ASCII lines, which the caller
+ * frees. `*at` is a cursor; it starts at 0 and is 0 again after the last chunk. A thousand groups
+ * produce 20 MB, so chunks let the event loop run in between. */
+char *metrics_format_chunk(
     struct metrics *metrics, const struct metrics_facts *facts, size_t want, int64_t *at,
     size_t *len);
 

@@ -1,4 +1,4 @@
-/* Each metric: its name, its type, what it says, and where its value stands. */
+/* Defines each metric (name, type, help text) and the function that writes its samples. */
 #include "api/metrics/metrics_internal.h"
 #include "api/status/node_view.h"
 #include "base/text.h"
@@ -6,14 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum level { /* a metric has one series, or more, for each of these */
+enum level { /* what a metric has one time series for, such as each node */
     DAEMON = 0,
     GROUP,
     NODE,
     PROBE,
 };
 
-struct place { /* where the writing is */
+struct cursor { /* the metric, group, node and probe being written */
     struct metrics_page *page;
     const char *name;
     const struct metrics_facts *facts;
@@ -21,366 +21,378 @@ struct place { /* where the writing is */
     const struct controller *controller;
     const struct group *group;
     int node, probe;
-    const struct group_node *shown; /* That node, as node_view_node has it. */
+    const struct group_node *shown; /* the node's state as shown in the status */
     int64_t now_ms;
     struct metrics_labels labels;
 };
 
-static void one(struct place *place, int64_t value)
+static void write_sample(struct cursor *cursor, int64_t value)
 {
-    exposition_value(place->page, place->name, &place->labels, value, 1);
+    exposition_write_sample(cursor->page, cursor->name, &cursor->labels, value, 1);
 }
 
-static void format_seconds(struct place *place, int64_t ms)
+static void write_sample_in_seconds(struct cursor *cursor, int64_t ms)
 {
-    exposition_value(place->page, place->name, &place->labels, ms, 1000);
+    exposition_write_sample(cursor->page, cursor->name, &cursor->labels, ms, 1000);
 }
 
-static void with(struct place *place, const char *label, const char *text, int64_t value)
+static void write_labelled_sample(
+    struct cursor *cursor, const char *label, const char *text, int64_t value)
 {
-    exposition_one(place->page, place->name, &place->labels, label, text, value);
+    size_t len = cursor->labels.len;
+
+    exposition_add_label(&cursor->labels, label, text);
+    write_sample(cursor, value);
+    cursor->labels.len = len;
 }
 
 /* ---- batond --------------------------------------------------------------------------------- */
 
-static void build(struct place *place)
+static void write_build_info(struct cursor *cursor)
 {
-    with(place, "version", place->facts->version, 1);
+    write_labelled_sample(cursor, "version", cursor->facts->version, 1);
 }
 
-static void clients(struct place *place)
+static void write_client_counts(struct cursor *cursor)
 {
-    with(place, "door", "socket", place->facts->socket_clients);
-    with(place, "door", "api", place->facts->api_clients);
+    write_labelled_sample(cursor, "listener", "socket", cursor->facts->socket_clients);
+    write_labelled_sample(cursor, "listener", "api", cursor->facts->api_clients);
 }
 
-static void journal_errors(struct place *place)
+static void write_journal_errors(struct cursor *cursor)
 {
-    one(place, place->facts->journal_errors);
+    write_sample(cursor, cursor->facts->journal_write_errors);
 }
 
-static void lease(struct place *place)
+static void write_controller_lease_valid(struct cursor *cursor)
 {
-    if (place->facts->shares) {
-        one(place, place->facts->proven);
+    if (cursor->facts->in_pool) {
+        write_sample(cursor, cursor->facts->lease_valid);
     }
 }
 
 /* ---- Groups --------------------------------------------------------------------------------- */
 
-static void active(struct place *place)
+static void write_group_active(struct cursor *cursor)
 {
-    struct controller_sight sight;
+    struct controller_peer_visibility peer_view;
     int64_t count = 0;
     int i;
 
-    controller_sight(place->controller, &sight);
-    if (sight.blind) {
+    controller_get_peer_data_staleness(cursor->controller, &peer_view);
+    if (peer_view.service_unknown) {
         return;
     }
-    for (i = 0; i < place->group->n_nodes; i++) {
+    for (i = 0; i < cursor->group->n_nodes; i++) {
         struct group_node copy;
 
-        count += node_view_node(place->controller, i, &copy)->state == FSM_ACTIVE;
+        count += node_view_get_node_for_display(cursor->controller, i, &copy)->state == FSM_ACTIVE;
     }
-    one(place, count > 0 && node_view_serves(place->controller) != GROUP_NO);
+    write_sample(cursor, count > 0 && node_view_is_serving(cursor->controller) != GROUP_NO);
 }
 
-static void outage(struct place *place)
+static void write_outage_time(struct cursor *cursor)
 {
-    format_seconds(place, place->m->out_ms);
+    write_sample_in_seconds(cursor, cursor->m->down_ms);
 }
 
-static void settling(struct place *place)
+static void write_is_in_settling_phase(struct cursor *cursor)
 {
-    one(place, place->group->phase == GROUP_SETTLING);
+    write_sample(cursor, cursor->group->phase == GROUP_SETTLING);
 }
 
-static void epoch(struct place *place)
+static void write_group_epoch(struct cursor *cursor)
 {
-    one(place, place->group->epoch);
+    write_sample(cursor, cursor->group->epoch);
 }
 
-static void paused(struct place *place)
+static void write_group_paused(struct cursor *cursor)
 {
-    one(place, place->group->paused);
+    write_sample(cursor, cursor->group->paused);
 }
 
-static void shadow(struct place *place)
+static void write_shadow_mode(struct cursor *cursor)
 {
-    one(place, place->group->shadow);
+    write_sample(cursor, cursor->group->shadow);
 }
 
-static void blocked(struct place *place)
+static void write_blocked_reason(struct cursor *cursor)
 {
     int i;
 
     for (i = GROUP_BLOCKED_NONE + 1; i < GROUP_BLOCKED_REASONS; i++) {
-        with(
-            place, "reason", group_blocked_name((enum group_blocked)i),
-            (int)place->group->blocked == i);
+        write_labelled_sample(
+            cursor, "reason", group_blocked_reason_name((enum group_blocked)i),
+            (int)cursor->group->blocked == i);
     }
 }
 
-static void waiting(struct place *place)
+static void write_step_waiting_time(struct cursor *cursor)
 {
     struct node_view_wait wait;
 
-    if (node_view_wait(place->controller, &wait)) {
-        exposition_label(&place->labels, "node", group_node_name(place->group, wait.node));
-        exposition_label(&place->labels, "what", wait.what);
-        format_seconds(place, place->now_ms - wait.since_ms);
+    if (node_view_find_awaited_step(cursor->controller, &wait)) {
+        exposition_add_label(&cursor->labels, "node", group_node_name(cursor->group, wait.node));
+        exposition_add_label(&cursor->labels, "what", wait.what);
+        write_sample_in_seconds(cursor, cursor->now_ms - wait.since_ms);
     }
 }
 
-static void moves(struct place *place)
+static void write_recent_failover_count(struct cursor *cursor)
 {
-    one(place, group_moves(place->group));
+    write_sample(cursor, group_count_recent_failovers(cursor->group));
 }
 
-static void moving(struct place *place)
+static void write_move_running(struct cursor *cursor)
 {
-    one(place, place->m->moving >= 0);
+    write_sample(cursor, cursor->m->moving >= 0);
 }
 
-static void handovers(struct place *place)
+static void write_move_counts(struct cursor *cursor)
 {
     static const char *const ends[METRICS_ENDS] = {"completed", "cancelled", "failed"};
-    size_t len = place->labels.len;
+    size_t len = cursor->labels.len;
     int kind, end;
 
     for (kind = 0; kind < METRICS_KINDS; kind++) {
-        exposition_label(&place->labels, "kind", group_move_name(metrics_kinds[kind]));
+        exposition_add_label(&cursor->labels, "kind", group_move_kind_name(metrics_kinds[kind]));
         for (end = 0; end < METRICS_ENDS; end++) {
-            with(place, "end", ends[end], place->m->moves[kind].ends[end]);
+            write_labelled_sample(cursor, "result", ends[end], cursor->m->moves[kind].ends[end]);
         }
-        place->labels.len = len;
+        cursor->labels.len = len;
     }
 }
 
-static void durations(struct place *place)
+static void write_move_durations(struct cursor *cursor)
 {
-    size_t len = place->labels.len;
+    size_t len = cursor->labels.len;
     int kind;
 
     for (kind = 0; kind < METRICS_KINDS; kind++) {
-        const struct metrics_moves *m = &place->m->moves[kind];
+        const struct metrics_moves *m = &cursor->m->moves[kind];
 
-        exposition_label(&place->labels, "kind", group_move_name(metrics_kinds[kind]));
-        exposition_histogram(
-            place->page, place->name, &place->labels, metrics_duration_ms, m->durations,
+        exposition_add_label(&cursor->labels, "kind", group_move_kind_name(metrics_kinds[kind]));
+        exposition_write_histogram(
+            cursor->page, cursor->name, &cursor->labels, metrics_duration_ms, m->durations,
             METRICS_DURATIONS, m->duration_ms, 1000);
-        place->labels.len = len;
+        cursor->labels.len = len;
     }
 }
 
-static void notices(struct place *place)
+static void write_notification_counts(struct cursor *cursor)
 {
     int i;
 
     for (i = 0; i < METRICS_NOTICES; i++) {
-        with(place, "notice", group_notice_name((enum group_notice)i), place->m->notices[i]);
+        write_labelled_sample(
+            cursor, "notice", group_notice_name((enum group_notice)i), cursor->m->notices[i]);
     }
 }
 
-static void checks(struct place *place)
+static void write_readiness_check_counts(struct cursor *cursor)
 {
-    const struct readiness *readiness = controller_readiness(place->controller);
-    struct readiness_sum sum;
+    const struct readiness *readiness = controller_get_readiness_checks(cursor->controller);
+    struct readiness_summary sum;
 
     if (readiness != NULL) {
-        sum = readiness_sum(readiness);
-        with(place, "outcome", "ok", sum.ok);
-        with(place, "outcome", "fail", sum.fail);
-        with(place, "outcome", "unknown", sum.count - sum.ok - sum.fail);
+        sum = readiness_summary(readiness);
+        write_labelled_sample(cursor, "outcome", "ok", sum.ok);
+        write_labelled_sample(cursor, "outcome", "fail", sum.fail);
+        write_labelled_sample(cursor, "outcome", "unknown", sum.count - sum.ok - sum.fail);
     }
 }
 
-static void certificate_expiry(struct place *place)
+static void write_certificate_expiry(struct cursor *cursor)
 {
-    const struct readiness *readiness = controller_readiness(place->controller);
-    int64_t ends_ms = readiness != NULL ? readiness_sum(readiness).ends_ms : 0;
+    const struct readiness *readiness = controller_get_readiness_checks(cursor->controller);
+    int64_t ends_ms = readiness != NULL ? readiness_summary(readiness).ends_ms : 0;
 
     if (ends_ms != 0) {
-        one(place, ends_ms / 1000);
+        write_sample(cursor, ends_ms / 1000);
     }
 }
 
 /* ---- Policies ------------------------------------------------------------------------------- */
 
-static void lua_time(struct place *place)
+static void write_lua_cpu_time(struct cursor *cursor)
 {
-    struct policy_usage usage = policy_usage(controller_policy(place->controller));
+    struct policy_usage usage = policy_usage(controller_policy(cursor->controller));
 
-    exposition_value(place->page, place->name, &place->labels, usage.ran_ns, 1000000000);
+    exposition_write_sample(cursor->page, cursor->name, &cursor->labels, usage.ran_ns, 1000000000);
 }
 
-static void lua_entries(struct place *place)
+static void write_lua_call_count(struct cursor *cursor)
 {
-    one(place, policy_usage(controller_policy(place->controller)).entries);
+    write_sample(cursor, policy_usage(controller_policy(cursor->controller)).entries);
 }
 
-static void lua_instructions(struct place *place)
+static void write_lua_instructions(struct cursor *cursor)
 {
-    one(place, policy_usage(controller_policy(place->controller)).instructions);
+    write_sample(cursor, policy_usage(controller_policy(cursor->controller)).instructions);
 }
 
-static void lua_memory(struct place *place)
+static void write_lua_memory(struct cursor *cursor)
 {
-    one(place, (int64_t)policy_usage(controller_policy(place->controller)).memory);
+    write_sample(cursor, (int64_t)policy_usage(controller_policy(cursor->controller)).memory);
 }
 
-static void lua_memory_max(struct place *place)
+static void write_lua_memory_limit(struct cursor *cursor)
 {
-    one(place, (int64_t)policy_usage(controller_policy(place->controller)).memory_max);
+    write_sample(cursor, (int64_t)policy_usage(controller_policy(cursor->controller)).memory_max);
 }
 
-/* ---- Among peers ---------------------------------------------------------------------------- */
+/* ---- Peer mode ------------------------------------------------------------------------------ */
 
-static void lease_margin(struct place *place)
+static void write_lease_time_left(struct cursor *cursor)
 {
-    const struct group_peers *peers = place->group->peers;
+    const struct group_peers *peers = cursor->group->peers;
 
     if (peers != NULL) {
-        format_seconds(
-            place, peers->stop_at_ms > place->now_ms ? peers->stop_at_ms - place->now_ms : 0);
+        write_sample_in_seconds(
+            cursor, peers->stop_at_ms > cursor->now_ms ? peers->stop_at_ms - cursor->now_ms : 0);
     }
 }
 
-static void lease_renewals(struct place *place)
+static void write_lease_renewals(struct cursor *cursor)
 {
     struct controller_lease lease;
 
-    if (place->group->peers != NULL) {
-        controller_lease(place->controller, &lease);
-        with(place, "outcome", "ok", lease.renewals);
-        with(place, "outcome", "fail", lease.failures);
+    if (cursor->group->peers != NULL) {
+        controller_get_etcd_lease_status(cursor->controller, &lease);
+        write_labelled_sample(cursor, "outcome", "ok", lease.renewals);
+        write_labelled_sample(cursor, "outcome", "fail", lease.failures);
     }
 }
 
-static void guardian(struct place *place)
+static void write_guardian_armed(struct cursor *cursor)
 {
     struct controller_lease lease;
 
-    if (place->group->peers != NULL) {
-        controller_lease(place->controller, &lease);
-        one(place, lease.guard_ms > place->now_ms);
+    if (cursor->group->peers != NULL) {
+        controller_get_etcd_lease_status(cursor->controller, &lease);
+        write_sample(cursor, lease.guard_ms > cursor->now_ms);
     }
 }
 
-static void failsafe(struct place *place)
+static void write_serving_without_etcd(struct cursor *cursor)
 {
-    if (place->group->peers != NULL) {
-        one(place, group_serves_by_consent(place->group));
+    if (cursor->group->peers != NULL) {
+        write_sample(cursor, group_is_serving_without_etcd(cursor->group));
     }
 }
 
-static void alive(struct place *place)
+static void write_peer_alive(struct cursor *cursor)
 {
-    if (place->group->peers != NULL) {
-        one(place, node_view_alive(place->controller, place->node));
+    if (cursor->group->peers != NULL) {
+        write_sample(cursor, node_view_is_peer_alive(cursor->controller, cursor->node));
     }
 }
 
-static void stale(struct place *place)
+static void write_peer_data_staleness(struct cursor *cursor)
 {
-    struct controller_sight sight;
+    struct controller_peer_visibility peer_view;
 
-    if (place->group->peers != NULL) {
-        controller_sight(place->controller, &sight);
-        format_seconds(place, sight.stale_ms);
+    if (cursor->group->peers != NULL) {
+        controller_get_peer_data_staleness(cursor->controller, &peer_view);
+        write_sample_in_seconds(cursor, peer_view.stale_ms);
     }
 }
 
 /* ---- Nodes and probes ----------------------------------------------------------------------- */
 
-static void state(struct place *place)
+static void write_node_state(struct cursor *cursor)
 {
     int i;
 
     for (i = 0; i < FSM_STATES; i++) {
-        with(place, "state", fsm_state_name((enum fsm_state)i), (int)place->shown->state == i);
+        write_labelled_sample(
+            cursor, "state", fsm_state_name((enum fsm_state)i), (int)cursor->shown->state == i);
     }
 }
 
-static void owner(struct place *place)
+static void write_node_owns_group(struct cursor *cursor)
 {
-    one(place, place->group->owner == place->node);
+    write_sample(cursor, cursor->group->owner == cursor->node);
 }
 
 static const enum group_answer answers[] = {GROUP_YES, GROUP_NO, GROUP_UNSURE};
 
-static void healthy(struct place *place)
+static void write_node_health(struct cursor *cursor)
 {
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
-        with(place, "healthy", group_answer_name(answers[i]), place->shown->healthy == answers[i]);
+        write_labelled_sample(
+            cursor, "healthy", group_yes_no_unsure_name(answers[i]),
+            cursor->shown->healthy == answers[i]);
     }
 }
 
-static void node_status(struct place *place)
+static void write_node_running_status(struct cursor *cursor)
 {
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
-        with(place, "status", node_view_status(answers[i]), place->shown->running == answers[i]);
+        write_labelled_sample(
+            cursor, "status", node_view_status_name(answers[i]),
+            cursor->shown->running == answers[i]);
     }
 }
 
-static void maintenance(struct place *place)
+static void write_node_maintenance(struct cursor *cursor)
 {
-    one(place, place->group->node[place->node].maintenance[0] != '\0');
+    write_sample(cursor, cursor->group->node[cursor->node].maintenance[0] != '\0');
 }
 
-static void maintenance_until(struct place *place)
+static void write_maintenance_end_time(struct cursor *cursor)
 {
-    const struct group_node *node = &place->group->node[place->node];
+    const struct group_node *node = &cursor->group->node[cursor->node];
 
     if (node->maintenance[0] != '\0' && node->maintenance_wall.until_ms != 0) {
-        format_seconds(place, node->maintenance_wall.until_ms);
+        write_sample_in_seconds(cursor, node->maintenance_wall.until_ms);
     }
 }
 
-static void maintenance_forgotten(struct place *place)
+static void write_maintenance_overdue(struct cursor *cursor)
 {
-    one(place,
-        group_maintenance_forgotten(&place->group->node[place->node], place->group->wall_ms));
+    write_sample(
+        cursor,
+        group_is_maintenance_overdue(&cursor->group->node[cursor->node], cursor->group->wall_ms));
 }
 
-static void label_resource(struct place *place, int i)
+static void add_resource_labels(struct cursor *cursor, int i)
 {
-    exposition_label(&place->labels, "resource", place->group->rules.resource[i].name);
-    exposition_label(&place->labels, "kind", place->group->rules.resource[i].kind);
+    exposition_add_label(&cursor->labels, "resource", cursor->group->rules.resource[i].name);
+    exposition_add_label(&cursor->labels, "kind", cursor->group->rules.resource[i].kind);
 }
 
-static void resource_state(struct place *place)
+static void write_resource_states(struct cursor *cursor)
 {
-    size_t len = place->labels.len;
+    size_t len = cursor->labels.len;
 
-    for (int i = 0; i < place->group->rules.n_resources; i++) {
-        label_resource(place, i);
+    for (int i = 0; i < cursor->group->rules.n_resources; i++) {
+        add_resource_labels(cursor, i);
         for (int each = GROUP_RESOURCE_UNKNOWN; each <= GROUP_RESOURCE_PENDING; each++) {
-            with(
-                place, "state", group_resource_state_name((enum group_resource_state)each),
-                (int)place->shown->resource[i].shown == each);
+            write_labelled_sample(
+                cursor, "state", group_resource_state_name((enum group_resource_state)each),
+                (int)cursor->shown->resource[i].shown == each);
         }
-        place->labels.len = len;
+        cursor->labels.len = len;
     }
 }
 
-static void resource_age(struct place *place)
+static void write_resource_state_ages(struct cursor *cursor)
 {
-    size_t len = place->labels.len;
+    size_t len = cursor->labels.len;
 
-    for (int i = 0; i < place->group->rules.n_resources; i++) {
-        if (place->shown->resource[i].status.state != GROUP_RESOURCE_UNKNOWN) {
-            label_resource(place, i);
-            format_seconds(place, place->now_ms - place->shown->resource[i].since_ms);
-            place->labels.len = len;
+    for (int i = 0; i < cursor->group->rules.n_resources; i++) {
+        if (cursor->shown->resource[i].status.state != GROUP_RESOURCE_UNKNOWN) {
+            add_resource_labels(cursor, i);
+            write_sample_in_seconds(cursor, cursor->now_ms - cursor->shown->resource[i].since_ms);
+            cursor->labels.len = len;
         }
     }
 }
 
-/* Each value of a label is a time series of its own. So the error is cut short, and "#" replaces
- * what differs between two attempts: times, and numbers of four or more digits, such as PIDs. */
-static void format_error_label(const char *error, char *label, size_t size)
+/* Normalises an error for use as a label, since each label value creates a time series. Truncates
+ * it, and replaces times and numbers of four or more digits, such as PIDs, by "#". */
+static void mask_numbers_in_error_label(const char *error, char *label, size_t size)
 {
     size_t used = 0;
 
@@ -396,228 +408,239 @@ static void format_error_label(const char *error, char *label, size_t size)
         }
     }
     label[used] = '\0';
-    text_mend(label);
+    text_repair_utf8(label);
 }
 
-static void start_failure(struct place *place)
+static void write_start_failure(struct cursor *cursor)
 {
     const struct group_start_failure *failure =
-        controller_start_failure(place->controller, place->node);
+        controller_last_failed_start(cursor->controller, cursor->node);
     char error[120 + 1];
 
     if (failure != NULL) {
-        format_error_label(failure->error, error, sizeof error);
-        exposition_label(&place->labels, "step", failure->step);
-        exposition_label(&place->labels, "error", error);
-        format_seconds(place, failure->wall_ms);
+        mask_numbers_in_error_label(failure->error, error, sizeof error);
+        exposition_add_label(&cursor->labels, "step", failure->step);
+        exposition_add_label(&cursor->labels, "error", error);
+        write_sample_in_seconds(cursor, failure->wall_ms);
     }
 }
 
 static const enum group_outcome outcomes[] = {GROUP_OK, GROUP_FAIL, GROUP_UNKNOWN};
 
-static void status(struct place *place)
+static void write_probe_status(struct cursor *cursor)
 {
-    const struct group_health *health = &place->shown->health[place->probe];
+    const struct group_health *health = &cursor->shown->health[cursor->probe];
     size_t i;
 
     for (i = 0; i < sizeof outcomes / sizeof outcomes[0]; i++) {
-        with(
-            place, "status", group_outcome_name(outcomes[i]),
+        write_labelled_sample(
+            cursor, "status", group_outcome_name(outcomes[i]),
             !health->resting && health->status == outcomes[i]);
     }
 }
 
-static const struct metrics_probe *counted(const struct place *place)
+static const struct metrics_probe *get_probe_counters(const struct cursor *cursor)
 {
-    return &place->m->probe[place->node * place->m->n_probes + place->probe];
+    return &cursor->m->probe[cursor->node * cursor->m->n_probes + cursor->probe];
 }
 
-static void observations(struct place *place)
+static void write_probe_outcomes(struct cursor *cursor)
 {
     size_t i;
 
     for (i = 0; i < sizeof outcomes / sizeof outcomes[0]; i++) {
-        with(
-            place, "outcome", group_outcome_name(outcomes[i]),
-            counted(place)->outcomes[outcomes[i]]);
+        write_labelled_sample(
+            cursor, "outcome", group_outcome_name(outcomes[i]),
+            get_probe_counters(cursor)->outcomes[outcomes[i]]);
     }
 }
 
-static void latencies(struct place *place)
+static void write_probe_latencies(struct cursor *cursor)
 {
-    const struct metrics_probe *probe = counted(place);
+    const struct metrics_probe *probe = get_probe_counters(cursor);
 
-    exposition_histogram(
-        place->page, place->name, &place->labels, metrics_latency_us, probe->latencies,
+    exposition_write_histogram(
+        cursor->page, cursor->name, &cursor->labels, metrics_latency_us, probe->latencies,
         METRICS_LATENCIES, probe->latency_us, 1000000);
 }
 
-/* ---- All of them ---------------------------------------------------------------------------- */
+/* ---- The table of metrics ------------------------------------------------------------------- */
 
 static const struct metric {
     const char *name;
     enum level level;
     const char *type;
-    void (*write)(struct place *place);
+    void (*write)(struct cursor *cursor);
     const char *help;
-} all[] = {
-    {"baton_build_info", DAEMON, "gauge", build, "Always 1; the version of batond is a label."},
-    {"baton_clients", DAEMON, "gauge", clients,
+} metric_table[] = {
+    {"baton_build_info", DAEMON, "gauge", write_build_info,
+     "Always 1; the version of batond is a label."},
+    {"baton_clients", DAEMON, "gauge", write_client_counts,
      "Connections to the control socket and to the API."},
-    {"baton_journal_errors_total", DAEMON, "counter", journal_errors,
-     "Writes to the journal that failed; they are tried again."},
-    {"baton_controller_lease", DAEMON, "gauge", lease,
-     "With controllers: 1 while this one watches its share of the groups, 0 while it can't reach "
-     "the store, and watches none."},
+    {"baton_journal_errors_total", DAEMON, "counter", write_journal_errors,
+     "Journal writes that failed. Failed writes are retried."},
+    {"baton_controller_lease", DAEMON, "gauge", write_controller_lease_valid,
+     "In a pool of controllers: 1 while this controller holds its etcd lease, 0 while "
+     "it can't reach etcd and therefore controls no group."},
 
-    {"baton_group_active", GROUP, "gauge", active,
+    {"baton_group_active", GROUP, "gauge", write_group_active,
      "1 while a node of the group is Active; 0 if none is, or if clients get no answer. "
      "Absent while this peer can't see whether the active node serves."},
-    {"baton_outage_seconds_total", GROUP, "counter", outage,
+    {"baton_outage_seconds_total", GROUP, "counter", write_outage_time,
      "Time in which no node of the group was Active: the service was down, impaired or being "
      "moved. Time in which batond did not run, or had just started and did not know yet, is not "
      "counted."},
-    {"baton_group_settling", GROUP, "gauge", settling,
-     "1 while batond, just started, finds out who serves."},
-    {"baton_group_epoch", GROUP, "gauge", epoch,
-     "Number of the last grant of the baton; it only rises."},
-    {"baton_group_paused", GROUP, "gauge", paused, "1 while an operator has paused the group."},
-    {"baton_group_blocked", GROUP, "gauge", blocked,
-     "1 for the reason why the group is blocked: it makes no move until somebody decides. All 0: "
-     "it is not blocked."},
-    {"baton_group_waiting_seconds", GROUP, "gauge", waiting,
+    {"baton_group_settling", GROUP, "gauge", write_is_in_settling_phase,
+     "1 while batond has just started and is determining which node serves."},
+    {"baton_group_epoch", GROUP, "gauge", write_group_epoch,
+     "Epoch of the group. It increases each time a node is granted ownership."},
+    {"baton_group_paused", GROUP, "gauge", write_group_paused,
+     "1 while an operator has paused the group."},
+    {"baton_group_blocked", GROUP, "gauge", write_blocked_reason,
+     "1 for the label that names why the group is blocked; it then makes no move until an operator "
+     "decides. "
+     "All 0 if it is not blocked."},
+    {"baton_group_waiting_seconds", GROUP, "gauge", write_step_waiting_time,
      "How long the group has waited for the running step, or for a resource to start or stop. "
      "Absent if it waits for nothing."},
-    {"baton_group_shadow", GROUP, "gauge", shadow,
-     "1 if batond only watches and says what it would do."},
-    {"baton_group_moves", GROUP, "gauge", moves,
-     "Unplanned moves within the last day that no operator wanted."},
-    {"baton_group_checks", GROUP, "gauge", checks,
-     "Readiness checks by their last outcome. They check what a move would need."},
-    {"baton_certificate_expiry_timestamp_seconds", GROUP, "gauge", certificate_expiry,
+    {"baton_group_shadow", GROUP, "gauge", write_shadow_mode,
+     "1 in shadow mode, in which batond only observes and reports what it would do."},
+    {"baton_group_recent_failovers", GROUP, "gauge", write_recent_failover_count,
+     "Unplanned moves within the last day, excluding those that an operator requested."},
+    {"baton_group_checks", GROUP, "gauge", write_readiness_check_counts,
+     "Number of readiness checks by their last outcome. They test the prerequisites of a move."},
+    {"baton_certificate_expiry_timestamp_seconds", GROUP, "gauge", write_certificate_expiry,
      "Earliest expiry of the certificates that the group depends on, in seconds since 1970."},
-    {"baton_handover_running", GROUP, "gauge", moving, "1 while the baton is being moved."},
-    {"baton_handovers_total", GROUP, "counter", handovers,
-     "Handovers that ended, by how they ended."},
-    {"baton_handover_duration_seconds", GROUP, "histogram", durations,
-     "How long completed handovers took, from the decision until all resources ran."},
-    {"baton_notices_total", GROUP, "counter", notices,
-     "Notices to administrators, by kind; each kind has hooks of that name."},
+    {"baton_move_running", GROUP, "gauge", write_move_running, "1 while the group is being moved."},
+    {"baton_moves_total", GROUP, "counter", write_move_counts,
+     "Finished moves, by kind and result."},
+    {"baton_move_duration_seconds", GROUP, "histogram", write_move_durations,
+     "Duration of completed moves, from the decision until all resources were running."},
+    {"baton_notices_total", GROUP, "counter", write_notification_counts,
+     "Number of notifications to administrators, by kind (the name of the hook event)."},
 
-    {"baton_node_state", NODE, "gauge", state, "1 for the state that the node is in."},
-    {"baton_node_owns_group", NODE, "gauge", owner, "1 for the active node, which owns the group."},
-    {"baton_node_healthy", NODE, "gauge", healthy,
-     "1 for what the policy says: may this node serve?"},
-    {"baton_node_status", NODE, "gauge", node_status,
-     "1 for the result of the last status check: running, stopped or unknown."},
-    {"baton_node_maintenance", NODE, "gauge", maintenance,
-     "1 while an operator has taken the node out for maintenance."},
-    {"baton_node_maintenance_end_timestamp_seconds", NODE, "gauge", maintenance_until,
-     "When the maintenance of the node ends by itself; absent if no end was given."},
-    {"baton_node_maintenance_forgotten", NODE, "gauge", maintenance_forgotten,
+    {"baton_node_state", NODE, "gauge", write_node_state,
+     "1 if the node is in the state that the label names, otherwise 0."},
+    {"baton_node_owns_group", NODE, "gauge", write_node_owns_group,
+     "1 for the active node, which owns the group."},
+    {"baton_node_healthy", NODE, "gauge", write_node_health,
+     "1 if the label (yes, no or unsure) matches the node's health according to the policy."},
+    {"baton_node_status", NODE, "gauge", write_node_running_status,
+     "1 if the label (running, stopped or unknown) matches the node's last status check."},
+    {"baton_node_maintenance", NODE, "gauge", write_node_maintenance,
+     "1 while the node is in maintenance."},
+    {"baton_node_maintenance_end_timestamp_seconds", NODE, "gauge", write_maintenance_end_time,
+     "When the maintenance of the node ends automatically; absent if no end was given."},
+    {"baton_node_maintenance_forgotten", NODE, "gauge", write_maintenance_overdue,
      "1 if the maintenance of the node has lasted 4 h or more, and has no end."},
 
-    {"baton_resource_state", NODE, "gauge", resource_state,
-     "1 for the state of the resource on the node. It keeps its last state while the node does not "
+    {"baton_resource_state", NODE, "gauge", write_resource_states,
+     "1 if the resource on the node is in the state that the label names. It keeps its last state "
+     "while the node does not "
      "answer."},
-    {"baton_resource_state_seconds", NODE, "gauge", resource_age,
+    {"baton_resource_state_seconds", NODE, "gauge", write_resource_state_ages,
      "How long the resource has been in its state on the node."},
-    {"baton_start_failure_timestamp_seconds", NODE, "gauge", start_failure,
+    {"baton_start_failure_timestamp_seconds", NODE, "gauge", write_start_failure,
      "When the last start on the node failed, with its error as a label. Absent once a start has "
      "succeeded there."},
-    {"baton_probe_status", PROBE, "gauge", status,
-     "1 for the probe's status after rise and fall; all 0: it is not made on this node now."},
-    {"baton_probe_observations_total", PROBE, "counter", observations,
-     "Observations by outcome; unknown: it could not be made."},
-    {"baton_probe_latency_seconds", PROBE, "histogram", latencies,
+    {"baton_probe_status", PROBE, "gauge", write_probe_status,
+     "1 for the probe's status after its rise and fall thresholds. All 0 if the probe is inactive "
+     "on this node."},
+    {"baton_probe_observations_total", PROBE, "counter", write_probe_outcomes,
+     "Probe results by outcome; unknown means that the probe could not be run."},
+    {"baton_probe_latency_seconds", PROBE, "histogram", write_probe_latencies,
      "How long the probe took, if it was ok or failed."},
 
-    {"baton_lease_margin_seconds", GROUP, "gauge", lease_margin,
-     "How long this node may still serve if its lease is not renewed again; 0: it may not."},
-    {"baton_lease_renewals_total", GROUP, "counter", lease_renewals,
-     "Renewals of this node's lease in the store, by outcome."},
-    {"baton_guardian_armed", GROUP, "gauge", guardian,
-     "1 while the guardian would stop the service here if batond did not go on."},
-    {"baton_failsafe", GROUP, "gauge", failsafe,
-     "1 while this node serves without the store, because all others consent."},
-    {"baton_peers_stale_seconds", GROUP, "gauge", stale,
-     "If etcd is unreachable: the age of the last news of the other nodes. Otherwise 0."},
-    {"baton_peer_alive", NODE, "gauge", alive, "1 if the node's own Baton is reporting."},
+    {"baton_lease_margin_seconds", GROUP, "gauge", write_lease_time_left,
+     "Time until this node must stop serving unless its lease is renewed; 0 if it must not "
+     "serve."},
+    {"baton_lease_renewals_total", GROUP, "counter", write_lease_renewals,
+     "Renewals of this node's lease in etcd, by outcome."},
+    {"baton_guardian_armed", GROUP, "gauge", write_guardian_armed,
+     "1 while baton-guardian would stop the service on this node if batond hung or died."},
+    {"baton_failsafe", GROUP, "gauge", write_serving_without_etcd,
+     "1 while this node serves without etcd, because all other peers consent."},
+    {"baton_peers_stale_seconds", GROUP, "gauge", write_peer_data_staleness,
+     "While etcd is unreachable, the age of the last update from the other nodes. Otherwise 0."},
+    {"baton_peer_alive", NODE, "gauge", write_peer_alive, "1 if batond on the node is reporting."},
 
-    {"baton_lua_seconds_total", GROUP, "counter", lua_time,
-     "Processor time in the Lua code of the group's policy since it was loaded, from a sample."},
-    {"baton_lua_entries_total", GROUP, "counter", lua_entries,
-     "How often the policy's Lua code was entered, since it was loaded."},
-    {"baton_lua_instructions_total", GROUP, "counter", lua_instructions,
-     "Instructions of Lua that the policy has run, roughly, since it was loaded."},
-    {"baton_lua_memory_bytes", GROUP, "gauge", lua_memory, "Memory that the policy has now."},
-    {"baton_lua_memory_max_bytes", GROUP, "gauge", lua_memory_max,
-     "Memory that the policy may have; one that wants more is stopped, and its group is blocked."},
+    {"baton_lua_seconds_total", GROUP, "counter", write_lua_cpu_time,
+     "CPU time in the Lua code of the group's policy since it was loaded, estimated by sampling."},
+    {"baton_lua_entries_total", GROUP, "counter", write_lua_call_count,
+     "Calls into the policy's Lua code since it was loaded."},
+    {"baton_lua_instructions_total", GROUP, "counter", write_lua_instructions,
+     "Approximate number of Lua instructions that the policy has executed since it was loaded."},
+    {"baton_lua_memory_bytes", GROUP, "gauge", write_lua_memory,
+     "Memory that the policy currently uses."},
+    {"baton_lua_memory_max_bytes", GROUP, "gauge", write_lua_memory_limit,
+     "Memory limit of the policy. A policy that exceeds it is stopped, and its group is blocked."},
 };
 
-static void write_node(const struct metric *metric, struct place *place)
+static void write_node_samples(const struct metric *metric, struct cursor *cursor)
 {
-    size_t len = place->labels.len, node_len;
+    size_t len = cursor->labels.len, node_len;
 
-    exposition_label(&place->labels, "node", place->shown->name);
-    node_len = place->labels.len;
+    exposition_add_label(&cursor->labels, "node", cursor->shown->name);
+    node_len = cursor->labels.len;
     if (metric->level == NODE) {
-        metric->write(place);
+        metric->write(cursor);
     } else {
-        for (place->probe = 0; place->probe < place->m->n_probes; place->probe++) {
-            exposition_label(&place->labels, "probe", place->group->rules.probe[place->probe].name);
-            metric->write(place);
-            place->labels.len = node_len;
+        for (cursor->probe = 0; cursor->probe < cursor->m->n_probes; cursor->probe++) {
+            exposition_add_label(
+                &cursor->labels, "probe", cursor->group->rules.probe[cursor->probe].name);
+            metric->write(cursor);
+            cursor->labels.len = node_len;
         }
     }
-    place->labels.len = len;
+    cursor->labels.len = len;
 }
 
-/* What was counted is brought up to now: since the piece before, a policy may have been loaded. */
-static void write_group(
-    const struct metric *metric, struct place *place, struct metrics *metrics,
+/* Refreshes the group's counters before writing its samples, because the policy may have been
+ * reloaded since the last chunk of this scrape. */
+static void write_group_samples(
+    const struct metric *metric, struct cursor *cursor, struct metrics *metrics,
     struct metrics_group *m)
 {
-    metrics_review(metrics, m);
-    place->m = m;
-    place->controller = m->controller;
-    place->group = controller_group(m->controller);
-    place->labels.len = 0;
-    exposition_label(&place->labels, "group", place->group->name);
+    metrics_update_outage_and_probes(metrics, m);
+    cursor->m = m;
+    cursor->controller = m->controller;
+    cursor->group = controller_group(m->controller);
+    cursor->labels.len = 0;
+    exposition_add_label(&cursor->labels, "group", cursor->group->name);
     if (metric->level == GROUP) {
-        metric->write(place);
+        metric->write(cursor);
         return;
     }
-    for (place->node = 0; place->node < place->group->n_nodes; place->node++) {
+    for (cursor->node = 0; cursor->node < cursor->group->n_nodes; cursor->node++) {
         struct group_node copy;
 
-        place->shown = node_view_node(m->controller, place->node, &copy);
-        write_node(metric, place);
-        place->shown = NULL;
+        cursor->shown = node_view_get_node_for_display(m->controller, cursor->node, &copy);
+        write_node_samples(metric, cursor);
+        cursor->shown = NULL;
     }
 }
 
-/* One metric of all groups behind number `after`, or of as many as make a page of `want` bytes.
- * Returns the number of the last one; 0: there are no more. */
+/* Writes one metric for the groups whose number is above `after`, until the chunk has `want` bytes.
+ * Returns the number of the last group written, or 0 if all are done. */
 static int32_t write_metric(
-    const struct metric *metric, struct place *place, struct metrics *metrics, int32_t after,
+    const struct metric *metric, struct cursor *cursor, struct metrics *metrics, int32_t after,
     size_t want)
 {
     struct metrics_group *m;
 
-    place->name = metric->name;
-    place->labels.len = 0;
+    cursor->name = metric->name;
+    cursor->labels.len = 0;
     if (after == 0) {
-        exposition_head(place->page, metric->name, metric->type, metric->help);
+        exposition_write_header(cursor->page, metric->name, metric->type, metric->help);
     }
     if (metric->level == DAEMON) {
-        metric->write(place);
+        metric->write(cursor);
         return 0;
     }
     for (m = metrics->groups; m != NULL; m = m->hh.next) {
         if (m->number > after) {
-            write_group(metric, place, metrics, m);
-            if (place->page->len >= want) {
+            write_group_samples(metric, cursor, metrics, m);
+            if (cursor->page->len >= want) {
                 return m->number;
             }
         }
@@ -625,22 +648,22 @@ static int32_t write_metric(
     return 0;
 }
 
-char *metrics_text(
+char *metrics_format_chunk(
     struct metrics *metrics, const struct metrics_facts *facts, size_t want, int64_t *at,
     size_t *len)
 {
-    static const size_t count = sizeof all / sizeof all[0];
+    static const size_t count = sizeof metric_table / sizeof metric_table[0];
     struct metrics_page page = {0};
-    struct place place = {.page = &page, .facts = facts, .now_ms = world_now_ms(metrics->world)};
-    size_t i = (size_t)(*at >> 32); /* the metric, and the group after which it goes on */
+    struct cursor cursor = {.page = &page, .facts = facts, .now_ms = world_now_ms(metrics->world)};
+    size_t i = (size_t)(*at >> 32); /* `*at` is metric index << 32 | group number */
     int32_t after = (int32_t)*at;
 
     while (i < count && page.len < want) {
-        after = write_metric(&all[i], &place, metrics, after, want);
+        after = write_metric(&metric_table[i], &cursor, metrics, after, want);
         i += after == 0;
     }
     if (i == count) {
-        process_write(&page, metrics->began_wall_ms);
+        metrics_write_process(&page, metrics->began_wall_ms);
     }
     *at = i == count ? 0 : ((int64_t)i << 32) + after;
     *len = page.len;

@@ -1,10 +1,10 @@
-// Orders: each is confirmed in a dialog that names what will happen, takes a reason, and then shows
-// what does happen.
+// The dialog for operator commands: explains the consequences, asks for a reason, sends the command, and shows its
+// progress.
 
-import { order } from "./api.js";
-import { el, fill, icon, took } from "./dom.js";
-import { can_take, move_title, steps_list } from "./group.js";
-import { advice } from "./words.js";
+import { send_command } from "./api.js";
+import { el, patch_children, create_icon, format_elapsed } from "./dom.js";
+import { can_take_over, format_move_title, render_steps } from "./group.js";
+import { get_blocked_advice } from "./words.js";
 
 const box = document.getElementById("ask");
 let ask = null; // { what, group, node, to, epoch, before, sent, busy, error, late }
@@ -14,60 +14,60 @@ const titles = {
     maintenance: "Begin maintenance", "maintenance-end": "End maintenance", "maintenance-until": "Set the end",
 };
 
-const owner_of = group => group.nodes.find(node => node.owns_group);
+const find_active_node = group => group.nodes.find(node => node.owns_group);
 
-function targets({ what, group }) {
-    const owner = owner_of(group);
-    const others = group.nodes.filter(node => node !== owner && can_take(node) && (what !== "failback" || node.priority < owner.priority));
+function list_targets({ what, group }) {
+    const owner = find_active_node(group);
+    const others = group.nodes.filter(node => node !== owner && can_take_over(node) && (what !== "failback" || node.priority < owner.priority));
     return others.sort((a, b) => (b.healthy === "yes") - (a.healthy === "yes") || a.priority - b.priority);
 }
 
-// For how long clients were cut off in the last drill, or else how long the last move took.
-function cut_off(group, rows) {
+// Returns the end of a sentence with the expected outage: from the last drill, or else from the last move.
+function describe_outage(group, rows) {
     const last = group.drill?.last;
-    if (last?.ok && last.there_ms !== null) return ` for about ${took(Math.max(last.there_ms, last.back_ms ?? 0))} (last drill).`;
-    const end = rows?.find(row => row.kind === "plan-end" && row.outcome === "ok" && row.plan_kind !== "remediation");
-    const begin = end && rows.find(row => row.kind === "plan-begin" && row.plan === end.plan);
-    return begin ? ` meanwhile. The last move took ${took(end.wall_ms - begin.wall_ms)}.` : " meanwhile.";
+    if (last?.ok && last.failover_ms !== null) return ` for about ${format_elapsed(Math.max(last.failover_ms, last.failback_ms ?? 0))} (last drill).`;
+    const end = rows?.find(row => row.kind === "move-end" && row.outcome === "ok" && row.move_kind !== "remediation");
+    const begin = end && rows.find(row => row.kind === "move-begin" && row.move_id === end.move_id);
+    return begin ? ` meanwhile. The last move took ${format_elapsed(end.wall_ms - begin.wall_ms)}.` : " meanwhile.";
 }
 
-const until_field = required => el("label", null, el("span", null, required ? "Ends by itself at" : "Ends by itself at (empty: when you end it)"),
+const render_until_field = required => el("label", null, el("span", null, required ? "Ends automatically at" : "Ends automatically at (empty: no automatic end)"),
     el("input", { type: "datetime-local", name: "until", required }));
 
-function consequence({ what, group, node, to }, rows) {
-    const owner = owner_of(group), name = group.name;
+function render_consequence({ what, group, node, to }, rows) {
+    const owner = find_active_node(group), name = group.name;
     const target = group.nodes.find(one => one.name === to);
     switch (what) {
     case "failover":
     case "failback": return [
-        el("p", null, owner ? `${name} stops on ${owner.name} and starts on ${to}. Clients are cut off${cut_off(group, rows)}`
+        el("p", null, owner ? `${name} stops on ${owner.name} and starts on ${to}. Clients are cut off${describe_outage(group, rows)}`
             : `${name} starts on ${to}.`),
-        target.healthy !== "yes" && el("p.bad", null, icon("warn"), ` ${to} is unhealthy: ${target.health_why}. It may not serve there.`)];
+        target.healthy !== "yes" && el("p.bad", null, create_icon("warn"), ` ${to} is unhealthy: ${target.health_why}. It may not serve there.`)];
     case "drill": return [
-        el("p", null, `${name} moves from ${owner.name} to ${to}, and back again. Both times clients are cut off${cut_off(group, rows)}`),
+        el("p", null, `${name} moves from ${owner.name} to ${to}, and back again. Both times clients are cut off${describe_outage(group, rows)}`),
         el("label", null, el("span", null, "When (empty: now)"), el("input", { type: "datetime-local", name: "at" }))];
     case "maintenance": return [
-        owner?.name === node && el("p", null, `${name} moves away from ${node} first. Clients are cut off${cut_off(group, rows)}`),
-        el("p", null, `During the maintenance ${node} does not take over, and Baton starts and repairs nothing there.`), until_field(false)];
-    case "maintenance-until": return [el("p", null, `From that time on ${node} may get ${name} again.`), until_field(true)];
-    case "maintenance-end": return el("p", null, `${node} may get ${name} again as soon as it is healthy, also by a failback.`);
+        owner?.name === node && el("p", null, `${name} moves away from ${node} first. Clients are cut off${describe_outage(group, rows)}`),
+        el("p", null, `During the maintenance ${node} does not take over, and Baton starts and repairs nothing there.`), render_until_field(false)];
+    case "maintenance-until": return [el("p", null, `From that time on, ${name} may move to ${node} again.`), render_until_field(true)];
+    case "maintenance-end": return el("p", null, `${name} may move to ${node} again as soon as that server is healthy, also by a failback.`);
     case "cancel": return el("p", null, "The planned drill will not run.");
-    case "pause": return el("p", null, `Baton goes on watching ${name}, but does not move it. If ${owner?.name ?? "its server"} fails meanwhile, ${
+    case "pause": return el("p", null, `Baton keeps monitoring ${name}, but does not move it. If ${owner?.name ?? "its server"} fails meanwhile, ${
         name} is down until you resume.`);
     case "confirm-stopped": return [
         el("p", null, `You confirm that ${node} is off, or does not serve ${name}. Baton starts ${name} on another server at once.`),
-        el("p.bad", null, icon("warn"), ` If ${node} still serves, two servers write the same data.`),
+        el("p.bad", null, create_icon("warn"), ` If ${node} still serves, two servers write the same data.`),
         el("label.check", null, el("input", { type: "checkbox", required: true }), `I have seen that ${node} is off or stopped`)];
-    default: return el("p", null, group.blocked ? advice(group).risk
-        : `Baton looks at all servers afresh, and moves ${name} again when it has to.`);
+    default: return el("p", null, group.blocked ? get_blocked_advice(group).risk
+        : `Baton checks all servers again, and resumes moving ${name} when necessary.`);
     }
 }
 
-export function open_order(what, group, node) {
+export function open_command_dialog(what, group, node) {
     ask = { what, group, node, epoch: group.epoch };
-    if (["failover", "failback", "drill"].includes(what)) ask.to = targets(ask)[0]?.name;
+    if (["failover", "failback", "drill"].includes(what)) ask.to = list_targets(ask)[0]?.name;
     box.replaceChildren();
-    draw_order({});
+    render_command_dialog({});
     box.showModal();
     box.querySelector("[name=reason]").focus();
 }
@@ -76,14 +76,14 @@ export function choose_target(to) {
     ask.to = to;
 }
 
-export async function send_order(form) {
-    const asked = ask; // it may be closed before there is an answer
+export async function submit_command_dialog(form) {
+    const asked = ask; // the dialog may be closed before the response arrives
     const at = form.get("at"), reason = form.get("reason"), { what, group, node, to, epoch } = asked, target = group.nodes.find(one => one.name === to);
     const until = form.get("until"), maintains = what.startsWith("maintenance");
-    const moves = what === "maintenance" && owner_of(group)?.name === node;
+    const moves = what === "maintenance" && find_active_node(group)?.name === node;
     Object.assign(asked, { busy: true, error: null });
     try {
-        await order(group.name, what === "cancel" ? "drill" : maintains ? "maintenance" : what, {
+        await send_command(group.name, what === "cancel" ? "drill" : maintains ? "maintenance" : what, {
             reason, epoch,
             ...(what === "failover" && { to, ...(target.healthy !== "yes" && { force: true }) }),
             ...(what === "confirm-stopped" && { node }),
@@ -99,36 +99,36 @@ export async function send_order(form) {
     }
 }
 
-// Refused, as things have changed meanwhile: the dialog says what would happen now.
-function look_again(group) {
-    const to = ask.to && targets({ ...ask, group })[0]?.name;
+// Updates the dialog after a command was refused because the group has moved meanwhile.
+function refresh_dialog(group) {
+    const to = ask.to && list_targets({ ...ask, group })[0]?.name;
     if (ask.to && !to) ask.late = true;
     else Object.assign(ask, { group, epoch: group.epoch, to });
 }
 
-function followed(move) {
-    if (!move || move === ask.before) return el("p", { role: "status" }, "Taken. It begins…");
-    return [el("p", null, move_title(move)), steps_list(move),
+function render_move_progress(move) {
+    if (!move || move === ask.before) return el("p", { role: "status" }, "Command accepted. Starting…");
+    return [el("p", null, format_move_title(move)), render_steps(move),
         el("p." + (!move.ended ? "soft" : move.ended.ok ? "good" : "bad"), { role: "status" },
-            move.ended ? [icon(move.ended.ok ? "ok" : "fail"), " ", move.ended.text] : "It goes on if you close this.")];
+            move.ended ? [create_icon(move.ended.ok ? "ok" : "fail"), " ", move.ended.text] : "The move continues if you close this dialog.")];
 }
 
-export function draw_order({ group: now, move, rows }) {
+export function render_command_dialog({ group: now, move, rows }) {
     if (!ask) return;
-    if (move && !ask.busy && !ask.sent) ask.before = move; // not the one that is asked for
-    if (ask.error && now?.name === ask.group.name && now.epoch !== ask.epoch) look_again(now);
-    const { what, group, sent, busy, error, to } = ask, choices = what === "failover" ? targets(ask) : [];
+    if (move && !ask.busy && !ask.sent) ask.before = move; // an earlier move, not the requested one
+    if (ask.error && now?.name === ask.group.name && now.epoch !== ask.epoch) refresh_dialog(now);
+    const { what, group, sent, busy, error, to } = ask, choices = what === "failover" ? list_targets(ask) : [];
     const close = el("button", { type: "button", "data-do": "close", "data-key": "close" }, sent ? "Close" : "Cancel");
-    fill(box, [el("form.stack", { "data-on": "order" },
+    patch_children(box, [el("form.stack", { "data-on": "order" },
         el("h2", { id: "ask-title" }, what === "confirm-stopped" ? `${ask.node} is off` : `${titles[what]}: ${ask.node ?? group.name}`),
-        sent ? el("div.stack", { "data-key": "sent" }, followed(move)) : el("div.stack", { "data-key": "ask" },
+        sent ? el("div.stack", { "data-key": "sent" }, render_move_progress(move)) : el("div.stack", { "data-key": "ask" },
             choices.length > 1 && el("fieldset", null, el("legend", null, "To"), choices.map(node => el("label.check", null,
                 el("input", { type: "radio", name: "to", value: node.name, checked: node.name === to, "data-on": "target" }),
                 node.name, node.healthy !== "yes" && el("span.soft", null, " unhealthy")))),
-            el("div.stack", { "data-key": "consequence" }, consequence(ask, rows)),
+            el("div.stack", { "data-key": "consequence" }, render_consequence(ask, rows)),
             el("label", null, el("span", null, "Reason, for the history"),
                 el("input", { name: "reason", required: true, maxlength: 200, autocomplete: "off" }))),
-        error && el("p.bad", { role: "alert", "data-key": "error" }, icon("fail"), " ", error),
+        error && el("p.bad", { role: "alert", "data-key": "error" }, create_icon("fail"), " ", error),
         el("div.orders", { "data-key": "buttons" }, close,
             !sent && el("button.main", { "data-key": "go", disabled: Boolean(busy || ask.late) },
                 to && what !== "drill" ? `${titles[what]} to ${to}` : what === "confirm-stopped" ? "It is off" : titles[what])))]);

@@ -1,55 +1,55 @@
-// The page: what is known, what is shown of it, and what a click does.
+// Main module of the web page: application state, routing, rendering and event handlers.
 
-import { get, has_token, login, Refused } from "./api.js";
-import { choose_target, draw_order, open_order, send_order } from "./act.js";
-import { draw_charts, forget, observe } from "./chart.js";
-import { capital, el, fill, icon, span } from "./dom.js";
-import { listen } from "./events.js";
-import { group_page } from "./group.js";
-import { export_history, history_page, load_history, refresh_history } from "./history.js";
-import { overview, set_filter } from "./overview.js";
-import { brief, kinds, verdict } from "./words.js";
+import { get_json, has_token, set_token, ApiError } from "./api.js";
+import { choose_target, render_command_dialog, open_command_dialog, submit_command_dialog } from "./act.js";
+import { draw_charts, clear_probe_results, add_probe_result } from "./chart.js";
+import { capitalize, el, patch_children, create_icon, format_duration } from "./dom.js";
+import { open_event_stream } from "./events.js";
+import { render_group_page } from "./group.js";
+import { export_history, render_history_page, load_history, invalidate_history } from "./history.js";
+import { render_overview, set_filter } from "./overview.js";
+import { to_group_state, kinds, summarize_group } from "./words.js";
 
 const known = {
     me: null, groups: new Map(), group: null, machine: null, rows: null,
-    moves: new Map(), // by group: the move that runs, or the last one
+    moves: new Map(), // group name → its running or last move
     lost: null, heard: Date.now(), problem: null,
 };
 let stream, followed;
 
-// ---- where we are -------------------------------------------------------------------------
+// ---- routing ------------------------------------------------------------------------------
 
-function place() {
+function get_route() {
     const [path, query] = location.hash.slice(1).split("?"), [, view, name] = path.split("/");
     if (view === "history") return { view, filter: Object.fromEntries(new URLSearchParams(query)) };
     if (view === "group") return { view, name: decodeURIComponent(name) };
-    const alone = known.groups.size === 1; // one service needs no list
+    const alone = known.groups.size === 1; // with a single group, skip the overview
     return alone ? { view: "group", name: [...known.groups.keys()][0], alone } : { view: "all" };
 }
 
-// ---- what comes in -------------------------------------------------------------------------
+// ---- updating the state -------------------------------------------------------------------
 
-// What was told of a step may be newer than an answer that was on its way meanwhile.
-const newer = (told, asked) => (told?.what === asked.what && told.action === asked.action && told.attempt >= asked.attempt
-    && over.includes(told.status) ? told : asked);
-const over = ["done", "failed", "skipped"];
+// Picks the newer state of a step: an event may be newer than a response that was in flight.
+const pick_newer_step = (told, asked) => (told?.what === asked.what && told.action === asked.action && told.attempt >= asked.attempt
+    && final_statuses.includes(told.status) ? told : asked);
+const final_statuses = ["done", "failed", "skipped"];
 
-const timed = step => (step.status === "running" ? { ...step, began: Date.now() - (step.took_ms ?? 0) } : step);
+const add_start_time = step => (step.status === "running" ? { ...step, began: Date.now() - (step.took_ms ?? 0) } : step);
 
-function take_group(group) {
+function store_group(group) {
     const now = Date.now();
     for (const one of [...group.nodes, ...group.nodes.flatMap(node => node.resources), group.waiting])
         if (one?.for_ms != null) one.began = now - one.for_ms;
     if (group.waiting?.due_in_ms) group.waiting.due = now + group.waiting.due_in_ms;
     const { move } = group, before = known.moves.get(group.name);
-    if (move) move.steps = move.steps.map(timed);
+    if (move) move.steps = move.steps.map(add_start_time);
     if (move && before?.id !== move.id) known.moves.set(group.name, { ...move, at: now - move.for_ms });
-    else if (move && !before.ended) Object.assign(before, move, { steps: move.steps.map((step, i) => newer(before.steps[i], step)) });
-    known.groups.set(group.name, brief(group));
+    else if (move && !before.ended) Object.assign(before, move, { steps: move.steps.map((step, i) => pick_newer_step(before.steps[i], step)) });
+    known.groups.set(group.name, to_group_state(group));
     return group;
 }
 
-function take_state(state) {
+function apply_state_event(state) {
     const before = known.groups.get(state.group);
     known.groups.set(state.group, {
         ...before, ...state, name: state.group, blocked: state.blocked && { ...before?.blocked, name: state.blocked },
@@ -60,124 +60,124 @@ function take_state(state) {
     });
 }
 
-function take_step(step) {
+function apply_step_event(step) {
     let move = known.moves.get(step.group);
-    if (move?.id !== step.plan) {
-        move = { id: step.plan, kind: step.kind ?? "move", target: step.node, at: Date.now(), steps: [] };
+    if (move?.id !== step.move_id) {
+        move = { id: step.move_id, kind: step.kind ?? "move", target: step.node, at: Date.now(), steps: [] };
         known.moves.set(step.group, move);
     }
-    if (step.event === "plan") return Object.assign(move, { from: step.from, target: step.target });
-    move.steps[step.step] = timed({ ...move.steps[step.step], ...step, detail: step.text });
-    for (let i = 0; i < step.step; i++) // the grant has no news of its own
+    if (step.event === "move") return Object.assign(move, { from: step.from, target: step.target });
+    move.steps[step.step] = add_start_time({ ...move.steps[step.step], ...step, detail: step.text });
+    for (let i = 0; i < step.step; i++) // the grant step has no event of its own
         if (!move.steps[i] || ["pending", "running"].includes(move.steps[i].status))
             move.steps[i] = { what: "grant", node: move.target, ...move.steps[i], status: "done" };
 }
 
-function take_end(move, { notice, text }) {
+function apply_move_end(move, { notice, text }) {
     if (!move) return;
     move.ended = { ok: ends[notice], text };
-    if (ends[notice]) for (const step of move.steps) if (!over.includes(step.status)) step.status = "done";
+    if (ends[notice]) for (const step of move.steps) if (!final_statuses.includes(step.status)) step.status = "done";
 }
 
 const ends = { completed: true, cancelled: false, failed: false, drilled: true, "drill-failed": false };
 
-function take(kind, data) {
+function on_stream_event(kind, data) {
     known.heard = Date.now();
-    if (kind === "state") take_state(data);
-    else if (kind === "observation") observe(data);
-    else if (kind === "lost") refresh();
-    else if (kind === "step" || kind === "plan") take_step({ ...data, event: kind });
-    else if (kind === "answer") // among peers: what came of an order that another Baton carried out
+    if (kind === "state") apply_state_event(data);
+    else if (kind === "observation") add_probe_result(data);
+    else if (kind === "lost") reload_all_groups();
+    else if (kind === "step" || kind === "move") apply_step_event({ ...data, event: kind });
+    else if (kind === "answer") // peer mode: the result of a command that another peer executed
         known.moves.set(data.group, { steps: [], at: Date.now(), ended: { ok: !data.refused, text: data.text } });
-    else if (kind === "notice" && data.notice in ends) take_end(known.moves.get(data.group), data);
-    if (kind !== "observation") look_soon();
-    draw();
+    else if (kind === "notice" && data.notice in ends) apply_move_end(known.moves.get(data.group), data);
+    if (kind !== "observation") schedule_group_reload();
+    schedule_render();
 }
 
-// The whole group again, soon after something happened, and now and then for the rest.
-let looking, look_again;
-async function look() {
-    const { view, name } = place();
+// The displayed group is reloaded shortly after each event, and periodically for changes that have no event.
+let reloading, reload_pending;
+async function reload_group() {
+    const { view, name } = get_route();
     if (view !== "group" || !known.me) return;
-    if (looking) return (look_again = true);
-    looking = true;
+    if (reloading) return (reload_pending = true);
+    reloading = true;
     try {
-        const [{ group }, { rows }] = await Promise.all([get("groups/" + encodeURIComponent(name)),
-            get("history", { group: name, kind: kinds["What matters"], limit: 60 })]);
-        if (place().name === name) Object.assign(known, { group: take_group(group), rows: rows.reverse(), problem: null });
+        const [{ group }, { rows }] = await Promise.all([get_json("groups/" + encodeURIComponent(name)),
+            get_json("history", { group: name, kind: kinds["Main events"], limit: 60 })]);
+        if (get_route().name === name) Object.assign(known, { group: store_group(group), rows: rows.reverse(), problem: null });
     } catch (error) {
-        if (error instanceof Refused) known.problem = error;
+        if (error instanceof ApiError) known.problem = error;
     }
-    looking = false;
-    draw();
-    if (look_again) look_soon();
-    look_again = false;
+    reloading = false;
+    schedule_render();
+    if (reload_pending) schedule_group_reload();
+    reload_pending = false;
 }
 
 let soon;
-function look_soon() {
-    soon ??= setTimeout(() => { soon = null; look(); }, 120);
+function schedule_group_reload() {
+    soon ??= setTimeout(() => { soon = null; reload_group(); }, 120);
 }
 
-async function fill_charts(name) {
-    const { rows } = await get("history", { group: name, kind: "observation", observations: "true", since: Date.now() - 600e3, limit: 3000 });
-    rows.forEach(row => observe({ ...row, probe: row.name }));
-    draw();
+async function load_chart_history(name) {
+    const { rows } = await get_json("history", { group: name, kind: "observation", observations: "true", since: Date.now() - 600e3, limit: 3000 });
+    rows.forEach(row => add_probe_result({ ...row, probe: row.name }));
+    schedule_render();
 }
 
-// One stream, of what is shown: a browser opens few connections to one server.
-function follow() {
-    const { view, name } = place(), query = view === "group" ? new URLSearchParams({ group: name, observations: true }).toString() : "";
+// Subscribes to the events of the current view only, because browsers limit the connections per server.
+function subscribe_to_events() {
+    const { view, name } = get_route(), query = view === "group" ? new URLSearchParams({ group: name, observations: true }).toString() : "";
     if (!known.me || (stream && followed === query)) return;
     stream?.stop();
     followed = query;
-    forget();
-    if (view === "group") fill_charts(name).catch(() => {});
-    stream = listen(query, {
-        event: take,
+    clear_probe_results();
+    if (view === "group") load_chart_history(name).catch(() => {});
+    stream = open_event_stream(query, {
+        event: on_stream_event,
         live() {
-            if (known.lost) refresh();
+            if (known.lost) reload_all_groups();
             Object.assign(known, { lost: null, heard: Date.now() });
-            draw();
+            schedule_render();
         },
         lost(error) {
-            if (error.status === 401) return start();
-            if (error.status === 404) return; // the page says so
-            known.lost = { since: Date.now(), ...known.lost, refused: error instanceof Refused ? error.message : null };
-            draw();
+            if (error.status === 401) return start_session();
+            if (error.status === 404) return; // the page already shows this error
+            known.lost = { since: Date.now(), ...known.lost, refused: error instanceof ApiError ? error.message : null };
+            schedule_render();
         },
     });
 }
 
-async function refresh() {
-    const { groups } = await get("groups");
+async function reload_all_groups() {
+    const { groups } = await get_json("groups");
     known.groups = new Map();
-    groups.forEach(take_group);
-    look();
+    groups.forEach(store_group);
+    reload_group();
 }
 
-const is_stranger = error => error instanceof Refused && error.status === 401;
+const is_unauthorized = error => error instanceof ApiError && error.status === 401;
 
-async function start() {
+async function start_session() {
     stream?.stop();
     stream = null;
     known.problem = null;
     try {
-        known.me = await get("whoami");
-        [known.machine] = await Promise.all([get("machine").then(({ machine }) => machine), refresh()]);
-        go();
+        known.me = await get_json("whoami");
+        [known.machine] = await Promise.all([get_json("machine").then(({ machine }) => machine), reload_all_groups()]);
+        on_route_change();
     } catch (error) {
         known.me = null;
         known.problem = error;
-        if (!is_stranger(error)) setTimeout(start, 3000);
+        if (!is_unauthorized(error)) setTimeout(start_session, 3000);
     }
-    draw();
+    schedule_render();
 }
 
-// ---- what is shown ------------------------------------------------------------------------
+// ---- rendering ----------------------------------------------------------------------------
 
-function login_page() {
-    if (!is_stranger(known.problem)) return [el("p.soft", null, `No answer from Baton (${known.problem.message}). Trying again…`)];
+function render_login_page() {
+    if (!is_unauthorized(known.problem)) return [el("p.soft", null, `No answer from Baton (${known.problem.message}). Trying again…`)];
     return [el("form.login", { "data-on": "login" }, el("h1", null, "Sign in"),
         el("label", null, el("span", null, "Token"),
             el("input", { type: "password", name: "token", required: true, autocomplete: "current-password", autofocus: true })),
@@ -185,22 +185,22 @@ function login_page() {
         el("button.main", null, "Sign in"),
         el("p.soft", null, "To make a token, run this as root on the machine with batond: ",
             el("code", null, "baton token add NAME --role operator")),
-        el("p.soft", null, "With ", el("code", null, "--role observer"), " it can only look."))];
+        el("p.soft", null, "With ", el("code", null, "--role observer"), " the token is read-only."))];
 }
 
-function page() {
-    const at = place();
-    if (!known.me) return known.problem ? login_page() : [el("p.soft", null, "Looking…")];
-    if (at.view === "history") return history_page(at.filter, known.groups);
-    if (at.view === "all") return overview(known.groups);
-    if (known.problem) return [el("section.verdict", null, icon("unknown"), el("div", null, el("h1", null, "Not here"),
-        el("p", null, capital(known.problem.message), "."), el("p", null, el("a", { href: "#/" }, "All services"))))];
-    if (known.group?.name !== at.name) return [el("p.soft", null, "Looking…")];
-    return group_page({ ...known, alone: at.alone, move: known.moves.get(at.name) });
+function render_page() {
+    const at = get_route();
+    if (!known.me) return known.problem ? render_login_page() : [el("p.soft", null, "Loading…")];
+    if (at.view === "history") return render_history_page(at.filter, known.groups);
+    if (at.view === "all") return render_overview(known.groups);
+    if (known.problem) return [el("section.verdict", null, create_icon("unknown"), el("div", null, el("h1", null, "Not available"),
+        el("p", null, capitalize(known.problem.message), "."), el("p", null, el("a", { href: "#/" }, "All services"))))];
+    if (known.group?.name !== at.name) return [el("p.soft", null, "Loading…")];
+    return render_group_page({ ...known, alone: at.alone, move: known.moves.get(at.name) });
 }
 
-function top_bar() {
-    const { view } = place(), here = name => ((view === "history") === (name === "history") ? "page" : null);
+function render_top_bar() {
+    const { view } = get_route(), here = name => ((view === "history") === (name === "history") ? "page" : null);
     return [el("a.brand", { href: "#/" }, el("img", { src: "/icon.svg", alt: "", width: 24, height: 24 }), "Baton"),
         known.me && el("nav", null, el("a", { href: "#/", "aria-current": here("all") }, "Services"),
             el("a", { href: "#/history", "aria-current": here("history") }, "History")),
@@ -209,62 +209,63 @@ function top_bar() {
 }
 
 let drawing;
-function draw() {
+function schedule_render() {
     drawing ??= requestAnimationFrame(() => {
         drawing = null;
-        const { lost, heard } = known, needs = [...known.groups.values()].filter(group => verdict(group).level === "act").length;
+        const { lost, heard } = known, needs = [...known.groups.values()].filter(group => summarize_group(group).level === "act").length;
         document.title = (needs ? `(${needs}) ` : "") + "Baton";
-        fill(document.getElementById("top"), top_bar());
-        fill(document.getElementById("link"), lost && known.me ? [el("p", null,
-            el("b", null, lost.refused ? `Not live: ${lost.refused}. ` : `No connection for ${span(Date.now() - lost.since)}. `),
-            `What you see is ${span(Date.now() - heard)} old. `, el("button", { type: "button", "data-do": "retry" }, "Try now"))] : []);
-        fill(document.getElementById("main"), page().flat().filter(Boolean));
-        draw_order({ group: known.group, move: known.moves.get(place().name), rows: known.rows });
+        patch_children(document.getElementById("top"), render_top_bar());
+        patch_children(document.getElementById("link"), lost && known.me ? [el("p", null,
+            el("b", null, lost.refused ? `Not live: ${lost.refused}. ` : `No connection for ${format_duration(Date.now() - lost.since)}. `),
+            `What you see is ${format_duration(Date.now() - heard)} old. `, el("button", { type: "button", "data-do": "retry" }, "Try now"))] : []);
+        patch_children(document.getElementById("main"), render_page().flat().filter(Boolean));
+        render_command_dialog({ group: known.group, move: known.moves.get(get_route().name), rows: known.rows });
         draw_charts();
-        if (known.groups.size && !performance.getEntriesByName("told").length) performance.mark("told");
+        if (known.groups.size && !performance.getEntriesByName("status-shown").length) performance.mark("status-shown");
     });
 }
 
-// ---- what is done -------------------------------------------------------------------------
+// ---- user input ---------------------------------------------------------------------------
 
-function go() {
-    const at = place();
+function on_route_change() {
+    const at = get_route();
     if (at.view === "group" && known.group?.name !== at.name) known.group = known.rows = null;
     known.problem = null;
-    follow();
-    look();
-    if (at.view === "history" && known.me) load_history(at.filter, draw);
-    draw();
+    subscribe_to_events();
+    reload_group();
+    if (at.view === "history" && known.me) load_history(at.filter, schedule_render);
+    schedule_render();
 }
 
 const handlers = {
-    skip(event) { event.preventDefault(); document.getElementById("main").focus(); }, // after a # is where we are
-    logout() { login(null); start(); },
+    // the URL fragment is used for routing
+    skip(event) { event.preventDefault(); document.getElementById("main").focus(); },
+    logout() { set_token(null); start_session(); },
     retry() { stream.retry(); },
     close() { document.getElementById("ask").close(); },
-    more() { load_history(place().filter, draw, true); },
-    csv() { export_history(place().filter, "csv"); },
-    json() { export_history(place().filter, "json"); },
+    more() { load_history(get_route().filter, schedule_render, true); },
+    csv() { export_history(get_route().filter, "csv"); },
+    json() { export_history(get_route().filter, "json"); },
 };
 
 document.addEventListener("click", event => {
     const button = event.target.closest("[data-do]"), what = button?.dataset.do;
     if (what in handlers) handlers[what](event);
-    else if (what) open_order(what, known.group, button.dataset.node);
-    draw();
+    else if (what) open_command_dialog(what, known.group, button.dataset.node);
+    schedule_render();
 });
 
 document.addEventListener("submit", async event => {
     event.preventDefault();
     const given = new FormData(event.target), what = event.target.dataset.on;
     if (what === "login") {
-        login(given.get("token").trim());
-        start();
+        set_token(given.get("token").trim());
+        start_session();
     } else if (what === "order") {
-        draw();
-        await send_order(given);
-        look();
-        draw();
+        schedule_render();
+        await submit_command_dialog(given);
+        reload_group();
+        schedule_render();
     }
 });
 
@@ -278,21 +279,21 @@ document.addEventListener("input", ({ target }) => {
         const given = new URLSearchParams([...new FormData(target.form)].filter(([, value]) => value));
         typing = setTimeout(() => location.replace("#/history?" + given), target.type === "search" ? 300 : 0);
     }
-    draw();
+    schedule_render();
 });
 
 addEventListener("hashchange", ({ oldURL, newURL }) => {
-    go();
-    if (oldURL.split("?")[0] === newURL.split("?")[0]) return; // another filter, no other place
+    on_route_change();
+    if (oldURL.split("?")[0] === newURL.split("?")[0]) return; // only the filter has changed
     document.getElementById("main").focus();
     scrollTo(0, 0);
 });
 document.addEventListener("visibilitychange", () => {
     if (!known.me) return;
     if (document.hidden) { stream?.stop(); stream = null; }
-    else { refresh_history(); refresh().then(go, go); }
+    else { invalidate_history(); reload_all_groups().then(on_route_change, on_route_change); }
 });
-matchMedia("(prefers-color-scheme: dark)").addEventListener("change", draw);
-setInterval(() => { if (!document.hidden) draw(); }, 1000);
-setInterval(() => { if (!document.hidden && !known.lost) look(); }, 5000);
-start();
+matchMedia("(prefers-color-scheme: dark)").addEventListener("change", schedule_render);
+setInterval(() => { if (!document.hidden) schedule_render(); }, 1000);
+setInterval(() => { if (!document.hidden && !known.lost) reload_group(); }, 5000);
+start_session();

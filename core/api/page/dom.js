@@ -1,12 +1,12 @@
-// Elements, and the patching of what is shown until it is what should be shown.
+// Helpers to create DOM elements, to patch the document, and to format times.
 //
-// A view is made anew each time, from the state alone, and patch() changes only what differs: focus,
-// selections and open details stay. Text is always text: nothing here reads HTML.
+// Each render builds the view from the state, and only the differences are applied, which preserves focus, selections
+// and open <details>. Text is never parsed as HTML.
 
 const SVG = "http://www.w3.org/2000/svg";
 const drawn = new Set(["svg", "g", "path", "rect", "circle", "text", "title", "marker", "defs"]);
 
-// el("p.soft", { id: "x" }, "text", [more,…]); null, false and undefined are left out.
+// Creates an element: el("p.soft", { id: "x" }, "text", [more,…]). Skips null, false and undefined.
 export function el(name, attributes, ...children) {
     const [tag, ...classes] = name.split(".");
     const node = drawn.has(tag) ? document.createElementNS(SVG, tag) : document.createElement(tag);
@@ -17,11 +17,11 @@ export function el(name, attributes, ...children) {
     return node;
 }
 
-const keyOf = node => node.dataset?.key;
-const alike = (a, b) => a.nodeName === b.nodeName && keyOf(a) === keyOf(b);
+const get_element_key = node => node.dataset?.key;
+const is_same_element = (a, b) => a.nodeName === b.nodeName && get_element_key(a) === get_element_key(b);
 
-// An element with data-keep belongs to somebody else once it is shown; <details> to who opens them.
-export function patch(shown, wanted) {
+// Updates `shown` to match `wanted`. Keeps the children of data-keep elements, and the state of <details>.
+export function patch_element(shown, wanted) {
     if (shown.nodeType === Node.TEXT_NODE) {
         if (shown.data !== wanted.data) shown.data = wanted.data;
         return;
@@ -30,27 +30,27 @@ export function patch(shown, wanted) {
         if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
     for (const { name } of [...shown.attributes])
         if (!wanted.hasAttribute(name) && name !== "open") shown.removeAttribute(name);
-    // What somebody chose or typed is no attribute; what is wanted counts, but not while they type.
+    // Form values are properties, not attributes. A search field is not overwritten while it has the focus.
     if (shown.nodeName === "OPTION" && shown.selected !== wanted.selected) shown.selected = wanted.selected;
     if (shown.type === "search" && shown !== document.activeElement && wanted.hasAttribute("value")) shown.value = wanted.value;
-    if (!wanted.hasAttribute("data-keep")) fill(shown, [...wanted.childNodes]);
+    if (!wanted.hasAttribute("data-keep")) patch_children(shown, [...wanted.childNodes]);
 }
 
-export function fill(parent, wanted) {
+export function patch_children(parent, wanted) {
     wanted.forEach((child, i) => {
         let there = parent.childNodes[i];
-        if (there && !alike(there, child)) {
-            const key = keyOf(child);
-            there = key && [...parent.children].find(other => alike(other, child));
-            if (there) parent.insertBefore(there, parent.childNodes[i]);
+        if (there && !is_same_element(there, child)) {
+            const key = get_element_key(child);
+            there = key && [...parent.children].find(other => is_same_element(other, child));
+            while (there && parent.childNodes[i] !== there) parent.append(parent.childNodes[i]); // moving `there` would drop its focus
         }
-        if (there) patch(there, child);
+        if (there) patch_element(there, child);
         else parent.insertBefore(child, parent.childNodes[i] ?? null);
     });
     while (parent.childNodes.length > wanted.length) parent.lastChild.remove();
 }
 
-export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
+export const capitalize = text => text.charAt(0).toUpperCase() + text.slice(1);
 
 const shapes = {
     ok: "M4.6 8.3l2.4 2.3 4.4-5",
@@ -63,20 +63,20 @@ const shapes = {
     idle: "",
 };
 
-// A sign beside words, never instead of them.
-export function icon(name) {
+// Creates a status icon. It is hidden from screen readers, so text must accompany it.
+export function create_icon(name) {
     return el("svg.icon." + name, { viewBox: "0 0 16 16", "aria-hidden": "true" },
         name === "warn" ? el("path.disc", { d: "M8 1.4l7 12.6h-14z" }) : el("circle.disc", { cx: 8, cy: 8, r: 7 }),
         el("path.mark", { d: shapes[name] }));
 }
 
-export const baton = () => el("svg.icon.baton", { viewBox: "0 0 16 16", role: "img", "aria-label": "has the baton" },
+export const create_owner_icon = () => el("svg.icon.baton", { viewBox: "0 0 16 16", role: "img", "aria-label": "active node" },
     el("rect", { x: 6, y: 0, width: 4, height: 16, rx: 2, transform: "rotate(40 8 8)" }));
 
 const units = [[86400e3, "day", "days"], [3600e3, "h", "h"], [60e3, "min", "min"], [1e3, "s", "s"]];
 
-// "3 days", "2 h 5 min", "40 s"
-export function span(ms) {
+// Formats a duration: "3 days", "2 h 5 min", "40 s".
+export function format_duration(ms) {
     const at = Math.max(0, units.findIndex(([size]) => ms >= size));
     if (ms < 1e3) return ms < 0 ? "0 s" : `${Math.round(ms)} ms`;
     const [size, one, many] = units[at], n = Math.floor(ms / size);
@@ -84,15 +84,15 @@ export function span(ms) {
     return `${n} ${n === 1 ? one : many}` + (rest && at < 2 ? ` ${rest} ${units[at + 1][1]}` : "");
 }
 
-// What was measured: "60 ms", "1.6 s"
-export const took = ms => (ms >= 1e3 && ms < 1e4 ? `${(ms / 1e3).toFixed(1)} s` : span(ms));
+// Formats a measured duration with more precision: "60 ms", "1.6 s".
+export const format_elapsed = ms => (ms >= 1e3 && ms < 1e4 ? `${(ms / 1e3).toFixed(1)} s` : format_duration(ms));
 
-const same = (a, b) => a.toDateString() === b.toDateString();
+const is_same_day = (a, b) => a.toDateString() === b.toDateString();
 const clock = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { weekday: "short", day: "numeric", month: "short" });
 
-// "22:14" today, "Thu 14 Dec, 22:14" before
-export function moment(ms) {
+// Formats a time: "22:14" if today, otherwise "Thu 14 Dec, 22:14".
+export function format_time(ms) {
     const date = new Date(ms);
-    return (same(date, new Date()) ? "" : day.format(date) + ", ") + clock.format(date);
+    return (is_same_day(date, new Date()) ? "" : day.format(date) + ", ") + clock.format(date);
 }

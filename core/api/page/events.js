@@ -1,14 +1,14 @@
-// The stream of events: fetch() instead of EventSource, which can't send a token.
+// Client of the server-sent event stream. It uses fetch(), because EventSource can't send a token.
 
-import { request } from "./api.js";
+import { send_request } from "./api.js";
 
-const DEAF_MS = 45000; // the server says something at least every 15 s
+const READ_TIMEOUT_MS = 45000; // read timeout; the server sends a heartbeat every 10 s
 
-// listen("group=mail", { event(kind, data), live(), lost(error) }) → { stop, retry }
-export function listen(query, on) {
+// Opens the event stream, and reconnects on errors. `on` has event(kind, data), live() and lost(error).
+export function open_event_stream(query, on) {
     let abort, last, timer, wait = 500, stopped = false;
 
-    function take(block) {
+    function parse_event_block(block) {
         let kind = "message", data = "";
         for (const line of block.split("\n")) {
             const colon = line.indexOf(":"), name = line.slice(0, colon), value = line.slice(colon + 1).replace(/^ /, "");
@@ -19,12 +19,12 @@ export function listen(query, on) {
         if (data || kind === "lost") on.event(kind, data ? JSON.parse(data) : {});
     }
 
-    async function read() {
+    async function read_stream() {
         abort = new AbortController();
-        const hangUp = () => abort.abort();
-        let deaf = setTimeout(hangUp, DEAF_MS);
+        const abort_request = () => abort.abort();
+        let read_timer = setTimeout(abort_request, READ_TIMEOUT_MS);
         try {
-            const answer = await request("events?" + query, {
+            const answer = await send_request("events?" + query, {
                 signal: abort.signal,
                 headers: { Accept: "text/event-stream", ...(last && { "Last-Event-ID": last }) },
             });
@@ -35,24 +35,24 @@ export function listen(query, on) {
             for (;;) {
                 const { value, done } = await reader.read();
                 if (done) throw new Error("the connection was closed");
-                clearTimeout(deaf);
-                deaf = setTimeout(hangUp, DEAF_MS);
+                clearTimeout(read_timer);
+                read_timer = setTimeout(abort_request, READ_TIMEOUT_MS);
                 const blocks = (rest + value.replaceAll("\r", "")).split("\n\n");
                 rest = blocks.pop();
-                blocks.forEach(take);
+                blocks.forEach(parse_event_block);
             }
         } catch (error) {
-            clearTimeout(deaf);
+            clearTimeout(read_timer);
             if (stopped) return;
             on.lost(error);
-            timer = setTimeout(read, wait);
+            timer = setTimeout(read_stream, wait);
             wait = Math.min(wait * 2, 10000);
         }
     }
 
-    read();
+    read_stream();
     return {
         stop() { stopped = true; clearTimeout(timer); abort.abort(); },
-        retry() { clearTimeout(timer); wait = 500; read(); },
+        retry() { clearTimeout(timer); wait = 500; read_stream(); },
     };
 }

@@ -1,4 +1,4 @@
-// The machine, drawn from its table: where each server is now, and the ways between the states.
+// Draws the node state machine from its transition table, with the current state of each server.
 
 import { el } from "./dom.js";
 import { sign, state_words } from "./words.js";
@@ -8,11 +8,11 @@ const places = {
     Standby: [50, 142], FailingOver: [190, 32], FailingBack: [190, 142], Active: [330, 142], Degraded: [190, 252],
     Unknown: [50, 252],
 };
-// Ways that would go through another state bend around it: by so much, to the left of their direction.
+// Edges that would cross another state's box are bent to their left by this many pixels.
 const bends = { "Active Standby": 116, "FailingOver Degraded": 112, "Degraded FailingOver": 112 };
 
-// Where a line that begins at `at`, in the box around `middle`, leaves that box towards `to`.
-function leaves(at, middle, to) {
+// Returns the point where the line from `at` to `to` leaves the box centred on `middle`.
+function find_box_exit(at, middle, to) {
     const part = [WIDE, HIGH].map((size, i) => {
         const way = to[i] - at[i];
         return way ? (middle[i] + Math.sign(way) * (size / 2 + 2) - at[i]) / way : Infinity;
@@ -20,45 +20,46 @@ function leaves(at, middle, to) {
     return at.map((value, i) => Math.round(value + (to[i] - value) * Math.min(...part)));
 }
 
-function way(from, to, both) {
+function build_edge_path(from, to, both) {
     const [a, b] = [places[from], places[to]], length = Math.hypot(b[0] - a[0], b[1] - a[1]);
-    const shift = ([x, y], by) => [x + (b[1] - a[1]) / length * by, y - (b[0] - a[0]) / length * by]; // to the left
+    // moves a point to the edge's left
+    const shift = ([x, y], by) => [x + (b[1] - a[1]) / length * by, y - (b[0] - a[0]) / length * by];
     const bend = bends[`${from} ${to}`] ?? 0, apart = both && !bend ? 6 : 0;
     const [start, end] = [shift(a, apart), shift(b, apart)];
     const middle = shift([(a[0] + b[0]) / 2, (a[1] + b[1]) / 2], bend || apart);
-    return `M${leaves(start, a, middle)} Q${middle.map(Math.round)} ${leaves(end, b, middle)}`;
+    return `M${find_box_exit(start, a, middle)} Q${middle.map(Math.round)} ${find_box_exit(end, b, middle)}`;
 }
 
-function state_box(state, nodes) {
+function render_state_box(state, nodes) {
     const [x, y] = places[state], here = nodes.filter(node => node.state === state);
-    const cut = name => (name.length > 14 ? name.slice(0, 13) + "…" : name);
-    const names = here.length > 2 ? [cut(here[0].name), `and ${here.length - 1} more`] : here.map(node => cut(node.name));
+    const truncate_name = name => (name.length > 14 ? name.slice(0, 13) + "…" : name);
+    const names = here.length > 2 ? [truncate_name(here[0].name), `and ${here.length - 1} more`] : here.map(node => truncate_name(node.name));
     return el("g." + (here.length ? `lit.${sign[state] ?? "unknown"}` : "dark"), { "data-key": state },
         el("rect", { x: x - WIDE / 2, y: y - HIGH / 2, width: WIDE, height: HIGH, rx: 9 }),
         el("text", { x, y: y + 4 - names.length * 6 }, state_words[state] ?? state),
         names.map((name, i) => el("text.small", { x, y: y + 18 - names.length * 6.5 + i * 11.5 }, name)));
 }
 
-// `taken`: a transition of the last seconds, from the history.
-export function drawing(rows, { nodes }, taken) {
+// Renders the diagram. `taken` is a transition of the last seconds, which is highlighted.
+export function render_state_machine(rows, { nodes }, taken) {
     const edges = rows.flatMap(row => row.from.map(from => ({ ...row, from })));
     const lit = new Set(nodes.map(node => node.state)), pairs = new Map();
     for (const edge of edges)
         if (edge.from !== edge.to && places[edge.from] && places[edge.to]) pairs.set(`${edge.from} ${edge.to}`, edge);
     const shown = [...pairs.values()].filter(({ from, to }) => (from !== "Unknown" && to !== "Unknown") || lit.has("Unknown") && from === "Unknown");
-    const of = ({ from, to }) => (taken?.from === from && taken.to === to ? "taken" : lit.has(from) ? "open" : "way");
+    const get_edge_class = ({ from, to }) => (taken?.from === from && taken.to === to ? "taken" : lit.has(from) ? "open" : "way");
     const order = ["way", "open", "taken"];
-    shown.sort((a, b) => order.indexOf(of(a)) - order.indexOf(of(b)));
+    shown.sort((a, b) => order.indexOf(get_edge_class(a)) - order.indexOf(get_edge_class(b)));
     return [
         el("svg.machine", { viewBox: "0 0 380 280", role: "img", "aria-label": nodes.map(node => `${node.name} is ${node.state}`).join(", ") },
             el("defs", null, order.map(kind => el("marker", {
                 id: "tip-" + kind, viewBox: "0 0 8 8", refX: 7, refY: 4, markerWidth: 7, markerHeight: 7, markerUnits: "userSpaceOnUse", orient: "auto",
             }, el("path." + kind, { d: "M0 0l8 4-8 4z" })))),
-            shown.map(edge => el("path.edge." + of(edge), {
-                "data-key": `${edge.from} ${edge.to}`, d: way(edge.from, edge.to, pairs.has(`${edge.to} ${edge.from}`)),
-                "marker-end": `url(#tip-${of(edge)})`,
+            shown.map(edge => el("path.edge." + get_edge_class(edge), {
+                "data-key": `${edge.from} ${edge.to}`, d: build_edge_path(edge.from, edge.to, pairs.has(`${edge.to} ${edge.from}`)),
+                "marker-end": `url(#tip-${get_edge_class(edge)})`,
             })),
-            Object.keys(places).filter(state => state !== "Unknown" || lit.has(state)).map(state => state_box(state, nodes))),
+            Object.keys(places).filter(state => state !== "Unknown" || lit.has(state)).map(state => render_state_box(state, nodes))),
         el("details", null, el("summary.soft", null, "All transitions, as text"), el("ul.edges", null,
             edges.map(edge => el("li", null, el("b", null, `${edge.from} → ${edge.to}`), ` ${edge.event}: ${edge.why}`)))),
     ];

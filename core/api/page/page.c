@@ -20,7 +20,7 @@
     X(licence,  "/uplot.LICENSE",    "uplot.LICENSE", TEXT)
 /* clang-format on */
 
-/* The files themselves, and what gzip made of them. */
+/* Embeds each file of the web page in the binary, both plain and gzipped. */
 #define EMBED(name, path, file, type)                                                              \
     __asm__(".section .rodata\n"                                                                   \
             "page_" #name "_plain:\n.incbin \"" BATON_PAGE "/" file "\"\n"                         \
@@ -30,57 +30,43 @@
     extern const char page_##name##_plain[], page_##name##_gzip[], page_##name##_end[];
 ASSETS(EMBED)
 
-#define PLACE(name, path, file, type)                                                              \
-    {path, type, page_##name##_plain, page_##name##_gzip, page_##name##_end},
+#define ASSET(name, path, file, type)                                                              \
+    {path, type, page_##name##_plain, page_##name##_gzip, page_##name##_end, 0, 0, ""},
 
-static const struct place {
-    const char *path, *type, *plain, *gzip, *end;
-} places[] = {ASSETS(PLACE)};
+static struct page_asset assets[] = {ASSETS(ASSET)};
 
-#define N_ASSETS (sizeof places / sizeof places[0])
-
-const struct page_asset *page_assets(size_t *count)
+const struct page_asset *page_list_assets(size_t *count)
 {
-    static struct page_asset assets[N_ASSETS];
-    static char etags[N_ASSETS][32];
-    size_t i;
-
-    *count = N_ASSETS;
-    for (i = 0; i < N_ASSETS && assets[N_ASSETS - 1].etag == NULL; i++) {
-        const struct place *from = &places[i];
+    *count = sizeof assets / sizeof assets[0];
+    for (size_t i = 0; i < *count && assets[i].etag[0] == '\0'; i++) {
         struct page_asset *asset = &assets[i];
         uint32_t sum, len;
 
-        /* The compressed bytes end in a checksum of the plain ones and their length (RFC 1952). */
-        memcpy(&sum, from->end - 8, sizeof sum);
-        memcpy(&len, from->end - 4, sizeof len);
-        snprintf(etags[i], sizeof etags[i], "W/\"%08x-%x\"", (unsigned)sum, (unsigned)len);
-        asset->path = from->path;
-        asset->type = from->type;
-        asset->plain = from->plain;
-        asset->gzip = from->gzip;
-        asset->plain_len = (uintptr_t)from->gzip - (uintptr_t)from->plain;
-        asset->gzip_len = (uintptr_t)from->end - (uintptr_t)from->gzip;
-        asset->etag = etags[i];
+        /* The ETag is the gzip trailer: the CRC-32 and length of the plain data (RFC 1952). */
+        memcpy(&sum, (const char *)asset->end - 8, sizeof sum);
+        memcpy(&len, (const char *)asset->end - 4, sizeof len);
+        snprintf(asset->etag, sizeof asset->etag, "W/\"%08x-%x\"", (unsigned)sum, (unsigned)len);
+        asset->plain_len = (uintptr_t)asset->gzip - (uintptr_t)asset->plain;
+        asset->gzip_len = (uintptr_t)asset->end - (uintptr_t)asset->gzip;
     }
     return assets;
 }
 
-const struct page_asset *page_find(const char *path)
+const struct page_asset *page_find_asset(const char *path)
 {
     size_t count, i;
-    const struct page_asset *assets = page_assets(&count);
+    const struct page_asset *all = page_list_assets(&count);
 
     for (i = 0; i < count; i++) {
-        if (strcmp(assets[i].path, path) == 0) {
-            return &assets[i];
+        if (strcmp(all[i].path, path) == 0) {
+            return &all[i];
         }
     }
     return NULL;
 }
 
-/* "sha256-…" of what is between <style> and </style>. */
-static void hash_style(const struct page_asset *index, char *text, size_t size)
+/* Computes the CSP hash, "sha256-…", of the text between <style> and </style>. */
+static void hash_inline_style_for_csp(const struct page_asset *index, char *text, size_t size)
 {
     static const char begin[] = "<style>", end[] = "</style>";
     const char *plain = index->plain,
@@ -96,13 +82,13 @@ static void hash_style(const struct page_asset *index, char *text, size_t size)
     snprintf(text, size, "sha256-%s", (const char *)base64);
 }
 
-const char *page_policy(void)
+const char *page_security_policy(void)
 {
     static char policy[400];
     char style[2 * EVP_MAX_MD_SIZE];
 
     if (policy[0] == 0) {
-        hash_style(page_find("/"), style, sizeof style);
+        hash_inline_style_for_csp(page_find_asset("/"), style, sizeof style);
         snprintf(
             policy, sizeof policy,
             "default-src 'none'; script-src 'self'; style-src 'self' '%s'; connect-src 'self'; "

@@ -1,29 +1,29 @@
-/* The web page, inside the program: its files by their paths, plain and compressed.
+/* The files of the web page, embedded in the program both plain and gzipped, and found by path.
  *
- * It serves nothing itself; who does sends page_policy with them. All scripts are files of the
- * list, the one style in the page is known by its hash, and nothing is asked for anywhere else.
- */
+ * The HTTP server sends them with the Content-Security-Policy from page_security_policy. It
+ * allows only these script files and the one inline style (by its hash), and no requests to
+ * other origins. */
 #ifndef BATON_API_PAGE_PAGE_H
 #define BATON_API_PAGE_PAGE_H
 
 #include <stddef.h>
 
 struct page_asset {
-    const char *path; /* "/", "/app.css" */
-    const char *type; /* for Content-Type */
-    const void *plain, *gzip;
+    const char *path;               /* URL path, such as "/" or "/app.js" */
+    const char *type;               /* value of the Content-Type header */
+    const void *plain, *gzip, *end; /* the plain data ends at `gzip`, the gzipped data at `end` */
     size_t plain_len, gzip_len;
-    /* For ETag, with its quotes. A weak one: it is the same for the compressed bytes. */
-    const char *etag;
+    /* The ETag with its quotes. It is weak, because the gzipped variant has the same one. */
+    char etag[32];
 };
 
-/* The file of that path, without a query; NULL: there is none. What it points to is static. */
-const struct page_asset *page_find(const char *path);
+/* Returns the static asset for a URL path without a query string, or NULL if there is none. */
+const struct page_asset *page_find_asset(const char *path);
 
-/* The Content-Security-Policy of all of them. */
-const char *page_policy(void);
+/* Returns the Content-Security-Policy header for all assets. */
+const char *page_security_policy(void);
 
-/* All of them, for tests. */
-const struct page_asset *page_assets(size_t *count);
+/* Returns all embedded files of the web page, for tests. */
+const struct page_asset *page_list_assets(size_t *count);
 
 #endif

@@ -1,12 +1,12 @@
-// What the state of a group means to a person: one sentence, and whether anybody is needed.
+// The texts of the web page that describe a group's state, its steps and its history.
 
-import { capital } from "./dom.js";
+import { capitalize } from "./dom.js";
 
-// A group as GET /v1/groups/G answers it, in the shape that `state` events have.
-export function brief(group) {
+// Converts a group from GET /v1/groups/G to the shape of a `state` event.
+export function to_group_state(group) {
     return {
         ...group,
-        sight: group.peers && { stale: group.peers.stale_ms != null, blind: group.peers.blind, failsafe_node: group.peers.failsafe.active_node },
+        peer_view: group.peers && { stale: group.peers.stale_ms != null, service_unknown: group.peers.service_unknown, failsafe_node: group.peers.failsafe.active_node },
         unready: group.readiness?.checks.filter(check => check.outcome === "fail").length,
         moving: group.move,
     };
@@ -14,55 +14,57 @@ export function brief(group) {
 
 const under_way = {
     failover: "Failing over to", failback: "Moving back to", move: "Moving to", start: "Starting on",
-    restore: "Being put back on", remediation: "Being repaired on", evict: "Being stopped on",
+    restore: "Being restored on", remediation: "Being repaired on", evict: "Being stopped on",
 };
 
-// The headline that `baton status` prints, without its command: here are buttons.
-export function headline({ headline: { level, busy, state, text } }) {
+// Returns the parts of the headline that `baton status` prints. `outage`: the service may be down, or the state is critical.
+export function get_headline({ headline: { level, busy, state, text, advice }, serves }) {
     return {
         level: busy ? "move" : { ok: "ok", warning: "warn", critical: "act", unknown: "warn" }[level],
-        line: capital(state.replace(/^is /, "")),
+        line: capitalize(state.replace(/^is /, "")),
         need: text + (level === "ok" || busy ? " Nothing to do." : ""),
+        outage: level === "critical" || (level !== "ok" && !busy && serves !== "yes"),
+        advice: advice.replace(/: baton why \S+$/, ", open “Why does it not move?” below."),
     };
 }
 
-// The same in short, from what `state` events have. { level: act|move|warn|ok, line, need }: act is for a person, now.
-export function verdict(group) {
+// Derives a short headline { level: act|move|warn|ok, line, need } from a `state` event. "act" needs an operator now.
+export function summarize_group(group) {
     const owner = group.nodes.find(node => node.name === group.active_node);
     const serves = owner?.status === "running" && group.serves === "yes";
-    const runs = group.nodes.filter(node => node.status === "running").length > 1 && !group.sight ? "Runs TWICE"
+    const runs = group.nodes.filter(node => node.status === "running").length > 1 && !group.peer_view ? "Runs TWICE"
         : group.serves === "no" ? "DOWN" : group.serves === "yes" && owner ? `Runs on ${owner.name}` : "May be DOWN";
-    const say = (level, line, need) => ({ level, line, need, serves });
+    const make_summary = (level, line, need) => ({ level, line, need, serves });
 
     if (group.moving) {
         const { kind, target } = group.moving;
-        if (kind === "evict" && runs === "Runs TWICE") return say("move", runs, `Baton is stopping it on ${target}. Wait.`);
-        return say("move", `${under_way[kind] ?? kind} ${target}`, "Baton is working on it. Wait.");
+        if (kind === "evict" && runs === "Runs TWICE") return make_summary("move", runs, `Baton is stopping it on ${target}. Wait.`);
+        return make_summary("move", `${under_way[kind] ?? kind} ${target}`, "Baton is working on it. Wait.");
     }
-    if (group.blocked) return say("act", runs, "Baton waits for your decision.");
-    const { stale, blind, failsafe_node } = group.sight ?? {};
-    if (failsafe_node) return say("warn", `Held by ${failsafe_node}`, "It can't reach etcd, and keeps the baton by failsafe. Check etcd.");
-    if (stale && !serves && (blind || !owner))
-        return say("act", blind ? "Not known who serves" : "No server is known to serve", "This server can't reach etcd. Check etcd.");
-    if (stale && serves) return say("warn", runs, "It can't fail over: etcd is unreachable. Check etcd.");
-    if (group.phase === "settling") return say("move", "Finding out who serves", "Baton has just started. Wait.");
-    if (!owner) return say("act", "DOWN", group.paused ? "Paused: Baton won't start it." : "There is no active node.");
-    if (owner.status === "stopped") return say("act", "DOWN", group.paused ? "Paused: Baton won't start it."
+    if (group.blocked) return make_summary("act", runs, "Baton waits for your decision.");
+    const { stale, service_unknown, failsafe_node } = group.peer_view ?? {};
+    if (failsafe_node) return make_summary("warn", `Owned by ${failsafe_node}`, "That node can't reach etcd, but keeps the group by its peers' consent (failsafe). Check etcd.");
+    if (stale && !serves && (service_unknown || !owner))
+        return make_summary("act", service_unknown ? "The active node is unknown" : "No server is known to serve", "This server can't reach etcd. Check etcd.");
+    if (stale && serves) return make_summary("warn", runs, "The group can't fail over: etcd is unreachable. Check etcd.");
+    if (group.phase === "settling") return make_summary("move", "Checking which server is active", "Baton has just started. Wait.");
+    if (!owner) return make_summary("act", "DOWN", group.paused ? "Paused: Baton won't start it." : "There is no active node.");
+    if (owner.status === "stopped") return make_summary("act", "DOWN", group.paused ? "Paused: Baton won't start it."
         : group.nodes.some(node => node.healthy === "yes") ? `${owner.name} is the active node, but the service is stopped.`
         : "No server is healthy. Repair one of them.");
-    if (group.serves === "no") return say("act", "DOWN", `Clients get no answer from ${owner.name}.`);
-    if (!serves) return say("warn", runs, "Baton can't see whether it serves.");
-    if (group.paused) return say("warn", runs, "Paused: it would not fail over.");
-    if (owner.state !== "Active") return say("warn", runs, "The service is impaired. Look at what fails.");
+    if (group.serves === "no") return make_summary("act", "DOWN", `Clients get no answer from ${owner.name}.`);
+    if (!serves) return make_summary("warn", runs, "Baton can't see whether it serves.");
+    if (group.paused) return make_summary("warn", runs, "Paused: it would not fail over.");
+    if (owner.state !== "Active") return make_summary("warn", runs, "The service is impaired. See the probes that fail.");
     if (!group.nodes.some(node => node !== owner && node.healthy === "yes"))
-        return say("warn", runs, "No other server could take over.");
-    if (owner.is_controller && !group.shadow) return say("warn", runs, "That is the controller's own machine: if it dies, nothing fails over.");
-    if (group.unready) return say("warn", runs, "Not ready for a move. Look at the checks that fail.");
-    return say("ok", runs, group.shadow ? "Only watched: this Baton takes no action." : "Nothing to do.");
+        return make_summary("warn", runs, "No other server could take over.");
+    if (owner.is_controller && !group.shadow) return make_summary("warn", runs, "That is the controller's own machine: if it dies, nothing fails over.");
+    if (group.unready) return make_summary("warn", runs, "Not ready for a move. See the checks that fail.");
+    return make_summary("ok", runs, group.shadow ? "Shadow mode: batond takes no action." : "Nothing to do.");
 }
 
-// "pause by anna: new disks" beside the word Pause
-export const no_verb = text => text.replace(/^(pause|resume) (?=by )/, "");
+// Removes the verb from "pause by anna: new disks", for use beside the label Pause.
+export const strip_command_verb = text => text.replace(/^(pause|resume) (?=by )/, "");
 
 export const rank = { act: 0, move: 1, warn: 2, ok: 3 };
 
@@ -70,72 +72,72 @@ export const sign = { Active: "ok", Standby: "idle", Degraded: "warn", FailingOv
 
 export const state_words = { FailingOver: "Failing over", FailingBack: "Failing back" };
 
-export const node_word = node => (node.maintenance && node.state === "Degraded" ? "In maintenance" : state_words[node.state] ?? node.state);
+export const format_node_state = node => (node.maintenance && node.state === "Degraded" ? "In maintenance" : state_words[node.state] ?? node.state);
 
 const step_words = {
-    ask: "Ask the hooks", status: "Check the status", sync: "Sync the share", grant: "Give the baton to",
-    release: "Give the baton back", "is it off": "Check the power by",
+    "before-move": "Ask the hooks", status: "Check the status", sync: "Sync the share", grant: "Grant ownership to",
+    release: "Release ownership", "fence-status": "Check the power by",
 };
 
-export function step_line({ what = "", action = "", node }) {
-    const verb = step_words[what] ?? capital(what), subject = action.replace(/^(fence|remediation)(:? |$)/, "");
+export function format_step({ what = "", action = "", node }) {
+    const verb = step_words[what] ?? capitalize(what), subject = action.replace(/^(fence|remediation)(:? |$)/, "");
     return what === "grant" ? `${verb} ${node}` : `${verb}${subject && " " + subject} on ${node}`;
 }
 
-// What to do about a hold. `risk`: what resuming accepts; without it, resuming does not help.
-export function advice(group) {
+// Returns the advice for a blocked group. `risk` is the risk of resuming; it is absent if resuming does not help.
+export function get_blocked_advice(group) {
     const node = group.blocked.node ?? "the server";
     if (group.blocked.name === "unconfirmed" && group.nodes.some(one => one.name === node && one.listener && one.status !== "unknown"))
         return { todo: `Stop the process that listens on ${node}. If it is another service, set shared-port="true".` };
     return {
         unconfirmed: {
             todo: `Is ${node} off? Check at its power switch or hypervisor, not by a ping. Then confirm it.`,
-            risk: `Baton looks at ${node} once more. If it can't be seen stopped, it waits again.`,
+            risk: `Baton checks ${node} again. If the service is not confirmed stopped there, the group is blocked again.`,
         },
-        ask: { todo: `A failover waits for your yes. Shall ${node} take over?` },
+        ask: { todo: `A failover waits for your approval. Shall ${node} take over?` },
         "split-brain": { todo: "Stop the service by hand on all servers but one. Baton then adopts that one." },
         policy: {
             todo: "Correct the policy, reload it, then resume.",
-            risk: "Without the correction it fails again, and Baton waits again.",
+            risk: "Without a correction the policy fails again, and the group is blocked again.",
         },
         epoch: {
-            todo: "Another Baton has moved this service. Stop the wrong one, then resume on the right one.",
-            risk: "This Baton assumes that it is the right one. If another one still runs, they move the service against each other.",
+            todo: "Another batond has moved this service. Stop the wrong one, then resume on the right one.",
+            risk: "This batond assumes that it is the right one. If another one still runs, they move the service against each other.",
         },
-        journal: { todo: "Make room on the disk of the state directory. It goes on by itself." },
+        journal: { todo: "Make room on the disk of the state directory. Baton then continues automatically." },
         frozen: {
-            todo: "This is a bug in Baton. Keep the history (Export, below) and report it, then check who serves, and resume.",
+            todo: "This is a bug in Baton. Keep the history (Export, below) and report it, then check which server serves, and resume.",
             risk: "Baton trusts what it sees now. First check that exactly one server serves.",
         },
-    }[group.blocked.name] ?? { todo: "Read why, then resume." };
+    }[group.blocked.name] ?? { todo: "Read why the group is blocked, then resume." };
 }
 
-// Kinds of the journal that make a short history, and all that can be asked for.
+// The filters of the history page, each with the journal kinds that it selects.
 export const kinds = {
-    "What matters": "transition,plan-begin,grant,release,plan-end,drill,pause,resume,blocked,note",
-    Moves: "plan-begin,grant,plan-end,drill",
-    "Moves with each step": "plan-begin,step-begin,step-end,grant,release,plan-end",
+    "Main events": "transition,move-begin,grant,release,move-end,drill,pause,resume,blocked,note",
+    Moves: "move-begin,grant,move-end,drill",
+    "Moves with each step": "move-begin,step-begin,step-end,grant,release,move-end",
     "States of servers": "transition",
     "Blocks and pauses": "blocked,pause,resume",
-    "What probes saw": "observation",
+    "Probe results": "observation",
 };
 
-// A row of the history: [what, sentence, sign].
-export function row_words(row) {
-    const of = row.plan_kind ?? row.name;
+// Describes a history row as [label, sentence, icon name].
+export function describe_history_row(row) {
+    const of = row.move_kind ?? row.name;
     const bad = row.outcome && !["ok", "done"].includes(row.outcome);
     switch (row.kind) {
     case "transition": return [`${row.from} → ${row.to}`, `${row.node}: ${row.text ?? ""}`, sign[row.to]];
-    case "plan-begin": return [of, `${row.from && row.from !== row.to ? `${row.from} → ${row.to}` : row.node}: ${row.text ?? ""}`, "move"];
-    case "plan-end": return [`${of} ended`, `${row.node}: ${row.text ?? ""}`, bad ? "fail" : "ok"];
+    case "move-begin": return [of, `${row.from && row.from !== row.to ? `${row.from} → ${row.to}` : row.node}: ${row.text ?? ""}`, "move"];
+    case "move-end": return [`${of} ended`, `${row.node}: ${row.text ?? ""}`, bad ? "fail" : "ok"];
     case "step-begin": return ["step", `${row.name} on ${row.node}${row.text ? `: ${row.text}` : ""}`, "idle"];
     case "step-end": return ["step ended", `${row.name} on ${row.node}: ${row.outcome}${row.text ? `, ${row.text}` : ""}`,
         bad ? "fail" : "ok"];
-    case "grant": return ["baton", `${row.node} has it, epoch ${row.epoch}: ${row.text ?? ""}`, "baton"];
+    case "grant": return ["grant", `${row.node} owns the group, epoch ${row.epoch}: ${row.text ?? ""}`, "baton"];
     case "drill": return [`drill ${row.name}`, row.text ?? "", { done: "ok", failed: "fail", began: "move" }[row.name] ?? "idle"];
     case "observation": return [row.name, `${row.node}: ${row.outcome}, ${row.text ?? ""}`, row.outcome];
     default: {
-        const text = no_verb(row.text ?? "");
+        const text = strip_command_verb(row.text ?? "");
         return [row.kind, row.node && !text.startsWith(row.node) ? `${row.node}: ${text}` : text,
             { blocked: "act", pause: "paused", resume: "ok" }[row.kind] ?? "idle"];
     }

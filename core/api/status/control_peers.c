@@ -1,116 +1,113 @@
-/* A Baton on every node: how the lease stands, in JSON; and following a move that another node's
- * Baton makes, of which only the group's state tells. */
+/* The API in peer mode: converts the lease state to JSON, and waits for a move that another peer
+ * executes, whose progress is visible only in the group's state. */
 #include "api/client.h"
 
 #include <event2/event.h>
 #include <string.h>
 
-static const struct timeval look_every = {0, 200000};
+static const struct timeval poll_interval = {0, 200000};
 
-#define PATIENCE_MS 60000 /* for the store, and for the Batons to hear of it */
+#define FORWARD_MARGIN_MS 60000 /* time allowed for etcd to deliver a command to the peers */
 
 /* ---- JSON ------------------------------------------------------------------------------- */
 
-static json_t *node_or_null(const struct group *group, int node)
-{
-    return node >= 0 ? text_json(group_node_name(group, node)) : json_null();
-}
-
-/* How long until then; null where it is over, or never was. */
-static json_t *left(int64_t now_ms, int64_t then_ms)
+/* Returns the milliseconds until `then_ms`, or JSON null if that time is past or unset. */
+static json_t *time_left_to_json(int64_t now_ms, int64_t then_ms)
 {
     return then_ms > now_ms ? json_integer((json_int_t)(then_ms - now_ms)) : json_null();
 }
 
-static json_t *ago(int64_t now_ms, int64_t then_ms)
+static json_t *age_to_json(int64_t now_ms, int64_t then_ms)
 {
     return then_ms > 0 && then_ms <= now_ms ? json_integer((json_int_t)(now_ms - then_ms))
                                             : json_null();
 }
 
-static json_t *text_or_null(const char *text)
-{
-    return text[0] != '\0' ? text_json(text) : json_null();
-}
-
-static json_t *alive_json(const struct controller *controller)
+static json_t *live_peers_to_json(const struct controller *controller)
 {
     const struct group *group = controller_group(controller);
     json_t *alive = json_array();
     int i;
 
     for (i = 0; i < group->n_nodes; i++) {
-        if (node_view_alive(controller, i)) {
-            json_array_append_new(alive, text_json(group->node[i].name));
+        if (node_view_is_peer_alive(controller, i)) {
+            json_array_append_new(alive, text_to_json_string(group->node[i].name));
         }
     }
     return alive;
 }
 
-static json_t *lease_json(
+static json_t *lease_to_json(
     const struct group_peers *p, const struct controller_lease *lease, int64_t now_ms)
 {
     return json_pack(
-        "{s:o,s:I,s:I,s:o,s:o,s:o,s:o}", "proven_for_ms", left(now_ms, p->stop_at_ms), "renewals",
-        (json_int_t)lease->renewals, "failures", (json_int_t)lease->failures, "renewed_ago_ms",
-        ago(now_ms, lease->sent_ms), "store", text_or_null(lease->store), "error",
-        text_or_null(lease->store_error), "refusal", text_or_null(lease->refusal));
+        "{s:o,s:I,s:I,s:o,s:o,s:o,s:o}", "valid_for_ms", time_left_to_json(now_ms, p->stop_at_ms),
+        "renewals", (json_int_t)lease->renewals, "failures", (json_int_t)lease->failures,
+        "renewed_ago_ms", age_to_json(now_ms, lease->sent_ms), "store",
+        control_json_optional_text(lease->store), "error",
+        control_json_optional_text(lease->store_error), "refusal",
+        control_json_optional_text(lease->refusal));
 }
 
-static json_t *guardian_json(const struct controller_lease *lease, int64_t now_ms)
+static json_t *guardian_status_to_json(const struct controller_lease *lease, int64_t now_ms)
 {
     return json_pack(
         "{s:b,s:o,s:o}", "armed", lease->guard_ms > now_ms, "stops_in_ms",
-        left(now_ms, lease->guard_ms), "error", text_or_null(lease->guard_error));
+        time_left_to_json(now_ms, lease->guard_ms), "error",
+        control_json_optional_text(lease->guard_error));
 }
 
-static json_t *failsafe_json(
+static json_t *etcd_outage_mode_to_json(
     const struct group *group, const struct controller_lease *lease,
-    const struct controller_sight *sight, int64_t now_ms)
+    const struct controller_peer_visibility *peer_view, int64_t now_ms)
 {
     return json_pack(
-        "{s:b,s:b,s:o,s:o,s:o,s:o}", "serves", group_serves_by_consent(group), "asks",
-        lease->asks_peers, "vouched_ago_ms", ago(now_ms, lease->consent_ms), "error",
-        text_or_null(lease->peers_error), "active_node", node_or_null(group, sight->failsafe_owner),
-        "asked_ago_ms",
-        sight->failsafe_owner != GROUP_NOBODY ? json_integer(sight->asked_ago_ms) : json_null());
+        "{s:b,s:b,s:o,s:o,s:o,s:o}", "serves", group_is_serving_without_etcd(group), "requesting",
+        lease->asks_peers, "consent_age_ms", age_to_json(now_ms, lease->consent_ms), "error",
+        control_json_optional_text(lease->peers_error), "active_node",
+        control_json_node_name(group, peer_view->failsafe_owner), "asked_ago_ms",
+        peer_view->failsafe_owner != GROUP_NOBODY ? json_integer(peer_view->asked_ago_ms)
+                                                  : json_null());
 }
 
-json_t *control_json_peers(const struct controller *controller, struct world *world)
+json_t *control_peer_mode_status_to_json(const struct controller *controller, struct world *world)
 {
     const struct group *group = controller_group(controller);
     const struct group_peers *p = group->peers;
     int64_t now_ms = world_now_ms(world);
     struct controller_lease lease;
-    struct controller_sight sight;
+    struct controller_peer_visibility peer_view;
 
     if (p == NULL) {
         return json_null();
     }
-    controller_lease(controller, &lease);
-    controller_sight(controller, &sight);
+    controller_get_etcd_lease_status(controller, &lease);
+    controller_get_peer_data_staleness(controller, &peer_view);
     return json_pack(
-        "{s:o,s:o,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "self", node_or_null(group, p->self),
-        "decides", node_or_null(group, p->owner), "told", p->has_snapshot, "mine", p->mine,
-        "stranger", p->owner == GROUP_STRANGER, "alive", alive_json(controller), "promised_for_ms",
-        left(now_ms, p->consent_given_ms), "lease", lease_json(p, &lease, now_ms), "guardian",
-        guardian_json(&lease, now_ms), "failsafe", failsafe_json(group, &lease, &sight, now_ms),
-        "stale_ms", sight.stale_ms > 0 ? json_integer(sight.stale_ms) : json_null(), "blind",
-        sight.blind);
+        "{s:o,s:o,s:b,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "self",
+        control_json_node_name(group, p->self), "owner", control_json_node_name(group, p->owner),
+        "has_snapshot", p->has_snapshot, "mine", p->mine, "unknown_owner",
+        p->owner == GROUP_UNKNOWN_OWNER, "alive", live_peers_to_json(controller),
+        "consent_given_for_ms", time_left_to_json(now_ms, p->consent_given_ms), "lease",
+        lease_to_json(p, &lease, now_ms), "guardian", guardian_status_to_json(&lease, now_ms),
+        "failsafe", etcd_outage_mode_to_json(group, &lease, &peer_view, now_ms), "stale_ms",
+        peer_view.stale_ms > 0 ? json_integer(peer_view.stale_ms) : json_null(), "service_unknown",
+        peer_view.service_unknown);
 }
 
-/* ---- Whose Baton does it ------------------------------------------------------------------ */
+/* ---- Commands forwarded to another peer ---------------------------------------------------- */
 
-static json_t *passed_json(const struct group *group)
+static json_t *build_forwarded_response(const struct group *group)
 {
     return json_pack(
-        "{s:b,s:o}", "passed_on", 1, "decides", node_or_null(group, group->peers->owner));
+        "{s:b,s:o}", "forwarded", 1, "owner", control_json_node_name(group, group->peers->owner));
 }
 
-/* All that the steps of a move may take by the policy's own deadlines. */
-static int64_t patience_ms(const struct policy_table *table)
+/* Returns the longest time that a move can take, from the policy's step timeouts. */
+static int64_t compute_move_timeout_ms(const struct policy_table *table)
 {
-    int64_t sum_ms = PATIENCE_MS + 2 * table->rules.status_deadline_ms + policy_move_ms(table);
+    int64_t sum_ms = FORWARD_MARGIN_MS + 2 * table->rules.status_deadline_ms +
+                     policy_max_move_duration_ms(table);
 
     for (int i = 0; i < table->rules.n_fences; i++) {
         const struct group_action_rules *level = &table->rules.fence[i];
@@ -120,9 +117,9 @@ static int64_t patience_ms(const struct policy_table *table)
     return sum_ms;
 }
 
-/* Is it where it should be, or for good where it should not? A start under another epoch than at
- * the beginning was a grant after it. */
-static bool settled(const struct control_wait *wait, bool *completed)
+/* Returns true if the move has ended: a node is Active under an epoch that was granted after the
+ * request. `*completed` is set to whether that node is the requested target. */
+static bool has_move_ended(const struct control_wait *wait, bool *completed)
 {
     const struct group *group = controller_group(wait->controller);
     int owner = group->owner;
@@ -134,91 +131,94 @@ static bool settled(const struct control_wait *wait, bool *completed)
     return true;
 }
 
-static void look(struct control_client *client)
+static void poll_forwarded_move(struct control_client *client)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
     bool completed;
     char text[256];
 
-    if (settled(wait, &completed)) {
+    if (has_move_ended(wait, &completed)) {
         snprintf(
-            text, sizeof text, completed ? "%s holds it and is active" : "%s holds it instead",
+            text, sizeof text,
+            completed ? "%s owns the group and is Active"
+                      : "%s owns the group instead of the move's target",
             group_node_name(group, group->owner));
-        control_wait_verdict(client, completed, text);
+        control_wait_send_result(client, completed, text);
     } else if (world_now_ms(client->control->setup.world) >= wait->until_ms) {
-        control_wait_verdict(
+        control_wait_send_result(
             client, false,
-            wait->answered ? "the move began, but no node became active before its steps timed "
+            wait->accepted ? "the move began, but no node became active before its steps timed "
                              "out; see `baton status`"
-                           : "no Baton has answered; see `baton status`");
+                           : "no peer has answered; see `baton status`");
     }
 }
 
-static void on_look(evutil_socket_t fd, short what, void *arg)
+static void on_forwarded_move_poll_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    look(arg);
+    poll_forwarded_move(arg);
 }
 
-/* Says so to the client, and looks for its end from now on. */
-static void control_peers_follow(struct control_client *client)
+/* Tells the client that its move was forwarded to another peer, and starts polling for its end. */
+static void start_polling_forwarded_move(struct control_client *client)
 {
     struct control_wait *wait = &client->wait;
     const struct group *group = controller_group(wait->controller);
-    json_t *line = passed_json(group);
+    json_t *line = build_forwarded_response(group);
 
-    wait->passed_on = true;
+    wait->forwarded = true;
     wait->until_ms = world_now_ms(client->control->setup.world) +
-                     patience_ms(policy_table(controller_policy(wait->controller)));
-    if (wait->gone != NULL) {
-        event_free(wait->gone);
+                     compute_move_timeout_ms(policy_table(controller_policy(wait->controller)));
+    if (wait->timer != NULL) {
+        event_free(wait->timer);
     }
-    wait->gone = event_new(client->control->setup.base, -1, EV_PERSIST, on_look, client);
-    event_add(wait->gone, &look_every);
-    json_object_set_new(line, "event", json_string("passed-on"));
-    json_object_set_new(line, "group", text_json(group->name));
-    control_send(client, line);
+    wait->timer = event_new(
+        client->control->setup.base, -1, EV_PERSIST, on_forwarded_move_poll_timer, client);
+    event_add(wait->timer, &poll_interval);
+    json_object_set_new(line, "event", json_string("forwarded"));
+    json_object_set_new(line, "group", text_to_json_string(group->name));
+    control_send_progress(client, line);
 }
 
-bool control_peers_took_over(struct control_client *client)
+bool control_wait_for_peer_takeover(struct control_client *client)
 {
     const struct group_peers *peers = controller_group(client->wait.controller)->peers;
 
     if (peers == NULL || peers->mine || client->wait.drill) {
         return false;
     }
-    client->wait.answered = true;
-    control_peers_follow(client);
+    client->wait.accepted = true;
+    start_polling_forwarded_move(client);
     return true;
 }
 
-bool control_peers_move(
-    struct control_client *client, const struct controller *controller, int64_t plan_before,
+bool control_respond_if_move_forwarded(
+    struct control_client *client, const struct controller *controller, int64_t previous_move_id,
     const char *to, bool wait)
 {
     const struct group *group = controller_group(controller);
 
-    if (group->peers == NULL || group->move.id != plan_before) {
+    if (group->peers == NULL || group->move.id != previous_move_id) {
         return false;
     }
     if (wait) {
-        control_wait_note(
+        control_wait_init_for_move(
             client, controller, to != NULL ? group_find_node(group, to) : GROUP_NOBODY);
-        control_peers_follow(client);
+        start_polling_forwarded_move(client);
     } else {
-        control_send_ok(client, passed_json(group));
+        control_send_ok(client, build_forwarded_response(group));
     }
     return true;
 }
 
-/* A pause is a key in the store: all follow it, this Baton too. Whether it is there is known in a
- * moment, and nobody is paused before. */
-bool control_peers_simple(
+/* A pause is a key in etcd that all peers obey, including this one. No peer is paused before the
+ * write has succeeded. */
+bool control_wait_for_etcd_write(
     struct control_client *client, const struct controller *controller, enum group_command what)
 {
-    if (!controller_awaits_store(controller, what)) {
+    if (!controller_is_command_pending(controller, what)) {
         return false;
     }
     client->wait.controller = controller;
@@ -226,41 +226,42 @@ bool control_peers_simple(
     return true;
 }
 
-void control_peers_put(struct control_client *client, const struct group_record *news)
+void control_respond_after_etcd_write(
+    struct control_client *client, const struct group_record *record)
 {
     const struct controller *controller = client->wait.controller;
-    bool pauses = client->wait.quiet, tells = client->wait.tells;
+    bool pauses = client->wait.awaits_idle, reports_move = client->wait.reports_move;
 
-    if (news->kind != GROUP_REC_ANSWER) {
+    if (record->kind != GROUP_REC_ANSWER) {
         return;
     }
-    control_wait_end(client);
-    if (news->outcome == GROUP_FAIL) {
-        control_send_error(client, baton_err_name(BATON_REFUSED), news->text);
+    control_wait_reset(client);
+    if (record->outcome == GROUP_FAIL) {
+        control_send_error(client, BATON_REFUSED, record->text);
     } else {
-        json_t *answer = passed_json(controller_group(controller));
+        json_t *answer = build_forwarded_response(controller_group(controller));
 
-        json_object_set_new(answer, "text", text_json(news->text));
+        json_object_set_new(answer, "text", text_to_json_string(record->text));
         if (pauses) {
-            control_wait_pause(client, controller, answer, tells);
+            control_wait_for_pause(client, controller, answer, reports_move);
         } else {
             control_send_ok(client, answer);
         }
     }
 }
 
-void control_peers_news(
-    struct control_client *client, const struct group_record *news, json_t *line)
+void control_on_forwarded_move_event(
+    struct control_client *client, const struct group_record *record, json_t *line)
 {
     struct control_wait *wait = &client->wait;
 
-    if (news->kind == GROUP_REC_ANSWER && news->outcome == GROUP_FAIL) {
-        control_wait_verdict(client, false, news->text);
+    if (record->kind == GROUP_REC_ANSWER && record->outcome == GROUP_FAIL) {
+        control_wait_send_result(client, false, record->text);
         return;
     }
-    wait->answered = wait->answered || news->kind == GROUP_REC_ANSWER;
-    if (news->kind != GROUP_REC_PROBE) {
-        control_send(client, json_copy(line));
+    wait->accepted = wait->accepted || record->kind == GROUP_REC_ANSWER;
+    if (record->kind != GROUP_REC_PROBE) {
+        control_send_progress(client, json_copy(line));
     }
-    look(client);
+    poll_forwarded_move(client);
 }

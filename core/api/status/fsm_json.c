@@ -3,7 +3,7 @@
 #include "engine/fsm/fsm.h"
 #include "engine/group/decision/decision.h"
 
-static json_t *states_of(unsigned set)
+static json_t *state_set_to_json(unsigned set)
 {
     json_t *array = json_array();
     unsigned state;
@@ -16,38 +16,40 @@ static json_t *states_of(unsigned set)
     return array;
 }
 
-static json_t *facts_of(unsigned set)
+static json_t *condition_bits_to_json(unsigned set)
 {
     json_t *array = json_array();
     unsigned bit;
 
     for (bit = 0; bit < 16; bit++) {
         if ((set & (1u << bit)) != 0) {
-            json_array_append_new(array, json_string(fsm_fact_name((enum fsm_fact)(1u << bit))));
+            json_array_append_new(
+                array, json_string(fsm_describe_condition((enum fsm_fact)(1u << bit))));
         }
     }
     return array;
 }
 
-json_t *control_json_machine(void)
+json_t *control_json_state_machine(void)
 {
     json_t *array = json_array();
     const struct fsm_row *rows;
     size_t i, count;
 
-    rows = fsm_rows(&count);
+    rows = fsm_transition_table(&count);
     for (i = 0; i < count; i++) {
         json_array_append_new(
-            array,
-            json_pack(
-                "{s:i,s:o,s:s,s:o,s:o,s:s,s:s}", "id", rows[i].id, "from", states_of(rows[i].from),
-                "event", fsm_event_name(rows[i].on), "needs", facts_of(rows[i].needs), "bars",
-                facts_of(rows[i].bars), "to", fsm_state_name(rows[i].to), "why", rows[i].why));
+            array, json_pack(
+                       "{s:i,s:o,s:s,s:o,s:o,s:s,s:s}", "id", rows[i].id, "from",
+                       state_set_to_json(rows[i].from), "event", fsm_event_name(rows[i].on),
+                       "needs", condition_bits_to_json(rows[i].needs), "excludes",
+                       condition_bits_to_json(rows[i].excludes), "to", fsm_state_name(rows[i].to),
+                       "why", rows[i].why));
     }
     return array;
 }
 
-static json_t *decision_facts_of(unsigned set)
+static json_t *decision_conditions_to_json(unsigned set)
 {
     json_t *array = json_array();
     unsigned fact;
@@ -60,20 +62,18 @@ static json_t *decision_facts_of(unsigned set)
     return array;
 }
 
-static json_t *decision_json(const struct decision_row *row)
+static json_t *decision_table_row_to_json(const struct decision_row *row)
 {
-    json_t *object = json_pack(
-        "{s:i,s:o,s:o,s:s}", "id", row->id, "needs", decision_facts_of(row->needs), "bars",
-        decision_facts_of(row->bars), "operation", decision_operation_name(row->order));
-
-    if (row->server != DECISION_NOBODY) {
-        json_object_set_new(object, "server", json_string(decision_server_name(row->server)));
-    }
-    json_object_set_new(object, "why", json_string(row->why));
-    return object;
+    return json_pack(
+        "{s:i,s:o,s:o,s:s,s:s*,s:s}", "id", row->id, "needs",
+        decision_conditions_to_json(row->needs), "excludes",
+        decision_conditions_to_json(row->excludes), "operation",
+        decision_operation_name(row->operation), "server",
+        row->server != DECISION_NOBODY ? decision_server_role_name(row->server) : NULL, "why",
+        row->why);
 }
 
-json_t *control_json_decisions(void)
+json_t *control_json_decision_table(void)
 {
     json_t *facts = json_array(), *array = json_array();
     const struct decision_row *rows;
@@ -86,9 +86,9 @@ json_t *control_json_decisions(void)
                        "{s:s,s:s}", "name", decision_fact_name((enum decision_fact)fact), "meaning",
                        decision_fact_meaning((enum decision_fact)fact)));
     }
-    rows = decision_rows(&count);
+    rows = decision_table_rows(&count);
     for (i = 0; i < count; i++) {
-        json_array_append_new(array, decision_json(&rows[i]));
+        json_array_append_new(array, decision_table_row_to_json(&rows[i]));
     }
     return json_pack("{s:o,s:o}", "facts", facts, "rows", array);
 }

@@ -1,15 +1,17 @@
-/* The tables of the machine and of the group's decisions as JSON, for `baton fsm --json` and the
+/* Converts the node state machine and the decision table to JSON, for `baton fsm --json` and the
  * API. */
 #ifndef BATON_API_STATUS_FSM_JSON_H
 #define BATON_API_STATUS_FSM_JSON_H
 
 #include <jansson.h>
 
-/* [{"id","from":[STATE,…],"event","needs":[FACT,…],"bars":[FACT,…],"to":STATE,"why"}] */
-json_t *control_json_machine(void);
+/* Returns the transitions of the node state machine:
+ * [{"id","from":[STATE,…],"event","needs":[FACT,…],"excludes":[FACT,…],"to":STATE,"why"}] */
+json_t *control_json_state_machine(void);
 
-/* {"facts":[{"name","meaning"}],"rows":[{"id","needs":[FACT,…],"bars":[FACT,…],"operation","server","why"}]}
- * `server` is missing where the order is for none. */
-json_t *control_json_decisions(void);
+/* Returns the decision table: {"facts":[{"name","meaning"}],
+ * "rows":[{"id","needs":[FACT,…],"excludes":[FACT,…],"operation","server","why"}]}.
+ * "server" is missing if the operation applies to no node. */
+json_t *control_json_decision_table(void);
 
 #endif

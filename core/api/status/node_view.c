@@ -6,14 +6,16 @@
 
 #define REPORT_OLD_MS 10000
 
-static bool is_stale(const struct controller *controller, int node, struct controller_sight *sight)
+static bool is_node_state_stale(
+    const struct controller *controller, int node, struct controller_peer_visibility *peer_view)
 {
-    controller_sight(controller, sight);
-    return sight->stale_ms > 0 && controller_group(controller)->peers->self != node;
+    controller_get_peer_data_staleness(controller, peer_view);
+    return peer_view->stale_ms > 0 && controller_group(controller)->peers->self != node;
 }
 
-/* Another peer does not report that a count or a measurement in its reason has changed. */
-static const struct group_node *with_report_time(
+/* Appends to another peer's "unhealthy" message the time at which it was reported, if that is long
+ * ago: a peer does not report again if only a number in the message has changed. */
+static const struct group_node *add_report_time_to_health_text(
     const struct group *group, int node, struct group_node *copy)
 {
     int64_t reported_ms = group->peers != NULL ? group->peers->reported_wall_ms[node] : 0;
@@ -26,85 +28,88 @@ static const struct group_node *with_report_time(
     *copy = group->node[node];
     snprintf(
         copy->health_why, sizeof copy->health_why, "%.200s (as of %s)",
-        group->node[node].health_why, date_text(reported_ms, false, date));
+        group->node[node].health_why, date_format(reported_ms, false, date));
     return copy;
 }
 
-const struct group_node *node_view_node(
+const struct group_node *node_view_get_node_for_display(
     const struct controller *controller, int node, struct group_node *copy)
 {
     static struct group_health unknown[GROUP_PROBES_MAX];
     static struct group_resource unknown_resources[GROUP_RESOURCES_MAX];
     const struct group_node *last = &controller_group(controller)->node[node];
-    struct controller_sight sight;
+    struct controller_peer_visibility peer_view;
 
-    if (!is_stale(controller, node, &sight)) {
-        return with_report_time(controller_group(controller), node, copy);
+    if (!is_node_state_stale(controller, node, &peer_view)) {
+        return add_report_time_to_health_text(controller_group(controller), node, copy);
     }
     *copy = (struct group_node){
         .priority = last->priority, .health = unknown, .resource = unknown_resources};
     copy->state = FSM_UNKNOWN;
     copy->healthy = copy->running = GROUP_UNSURE;
-    copy->state_since_ms = copy->health_since_ms = sight.current_ms;
+    copy->state_since_ms = copy->health_since_ms = peer_view.current_ms;
     snprintf(copy->name, sizeof copy->name, "%s", last->name);
     snprintf(copy->maintenance, sizeof copy->maintenance, "%s", last->maintenance);
     snprintf(
-        copy->state_why, sizeof copy->state_why, "no news through etcd; it was %s %lld s ago",
-        fsm_state_name(last->state), (long long)(sight.stale_ms / 1000));
+        copy->state_why, sizeof copy->state_why,
+        "no updates through etcd; the node was %s %lld s ago", fsm_state_name(last->state),
+        (long long)(peer_view.stale_ms / 1000));
     snprintf(copy->health_why, sizeof copy->health_why, "%s", copy->state_why);
     return copy;
 }
 
-const char *node_view_status(enum group_answer running)
+const char *node_view_status_name(enum group_answer running)
 {
     return running == GROUP_YES ? "running" : running == GROUP_NO ? "stopped" : "unknown";
 }
 
-bool node_view_alive(const struct controller *controller, int node)
+bool node_view_is_peer_alive(const struct controller *controller, int node)
 {
     const struct group_peers *peers = controller_group(controller)->peers;
-    struct controller_sight sight;
+    struct controller_peer_visibility peer_view;
 
     return peers == NULL || peers->self == node ||
-           (controller_group(controller)->node[node].alive && !is_stale(controller, node, &sight));
+           (controller_group(controller)->node[node].alive &&
+            !is_node_state_stale(controller, node, &peer_view));
 }
 
-void node_view_service(const struct controller *controller, struct controller_service *out)
+void node_view_get_service_state(
+    const struct controller *controller, struct controller_service *out)
 {
     const struct group *group = controller_group(controller);
     const struct group_peers *peers = group->peers;
-    struct controller_sight sight;
+    struct controller_peer_visibility peer_view;
 
-    controller_sight(controller, &sight);
-    controller_service(controller, out);
-    if (sight.failsafe_owner != GROUP_NOBODY ||
-        (sight.stale_ms > 0 && group->owner != peers->self)) {
+    controller_get_peer_data_staleness(controller, &peer_view);
+    controller_assess_service_health(controller, out);
+    if (peer_view.failsafe_owner != GROUP_NOBODY ||
+        (peer_view.stale_ms > 0 && group->owner != peers->self)) {
         *out = (struct controller_service){SERVICE_IN_DOUBT, GROUP_NOBODY,
                                            "The state in etcd is out of date"};
     } else if (
         out->level > SERVICE_IN_DOUBT && peers != NULL &&
-        (peers->owner == GROUP_STRANGER || (peers->owner == peers->self && !peers->mine))) {
+        (peers->owner == GROUP_UNKNOWN_OWNER || (peers->owner == peers->self && !peers->mine))) {
         *out = (struct controller_service){
             SERVICE_IN_DOUBT, GROUP_NOBODY,
             "The lease in etcd belongs to an earlier batond, or to an unknown server"};
     }
 }
 
-enum group_answer node_view_serves(const struct controller *controller)
+enum group_answer node_view_is_serving(const struct controller *controller)
 {
     struct controller_service service;
 
-    node_view_service(controller, &service);
+    node_view_get_service_state(controller, &service);
     return service.level == SERVICE_UP     ? GROUP_YES
            : service.level == SERVICE_DOWN ? GROUP_NO
                                            : GROUP_UNSURE;
 }
 
-/* The first resource on `node` that is starting or stopping, or -1. */
-static int find_transition(const struct controller *controller, int node)
+/* Returns the index of the first resource on `node` that is starting or stopping, or -1. */
+static int find_resource_in_transition(const struct controller *controller, int node)
 {
     struct group_node copy;
-    const struct group_node *shown = node_view_node(controller, node, &copy);
+    const struct group_node *shown = node_view_get_node_for_display(controller, node, &copy);
 
     for (int i = 0; i < controller_group(controller)->rules.n_resources; i++) {
         if (shown->resource[i].shown == GROUP_RESOURCE_STARTING ||
@@ -124,16 +129,16 @@ static bool find_running_step(const struct controller *controller, struct node_v
     if (group->operation.row == NULL || step->status != GROUP_STEP_RUNNING) {
         return false;
     }
-    resource = find_transition(controller, step->node);
+    resource = find_resource_in_transition(controller, step->node);
     wait->node = step->node;
-    group_step_words(group, step->kind, step->action, wait->what, sizeof wait->what);
+    group_format_step(group, step->kind, step->action, wait->what, sizeof wait->what);
     wait->detail = resource < 0 ? "" : controller_resource_detail(controller, step->node, resource);
     wait->since_ms = step->began_ms;
     wait->due_ms = step->due_ms;
     return true;
 }
 
-bool node_view_wait(const struct controller *controller, struct node_view_wait *wait)
+bool node_view_find_awaited_step(const struct controller *controller, struct node_view_wait *wait)
 {
     const struct group *group = controller_group(controller);
 
@@ -141,9 +146,9 @@ bool node_view_wait(const struct controller *controller, struct node_view_wait *
         return true;
     }
     for (int node = 0; node < group->n_nodes; node++) {
-        int i = find_transition(controller, node);
+        int i = find_resource_in_transition(controller, node);
 
-        if (i >= 0 && group_node_answers(group, node)) {
+        if (i >= 0 && group_is_node_reachable(group, node)) {
             const struct group_resource *resource = &group->node[node].resource[i];
 
             wait->node = node;

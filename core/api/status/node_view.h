@@ -1,40 +1,41 @@
-/* A node as it is shown in status, events and metrics.
+/* Provides a node's state as it is shown in status, events and metrics.
  *
- * Among peers a group keeps what the store said last of the other nodes, however old that is. If it
- * is stale, such a node is shown as Unknown, with its last state and the age of that as the reason.
- */
+ * In peer mode a group keeps the other nodes' last state from etcd, however old. If that state is
+ * stale, the node is shown as Unknown, and the reason gives its last state and the age. */
 #ifndef BATON_API_STATUS_NODE_VIEW_H
 #define BATON_API_STATUS_NODE_VIEW_H
 
 #include "engine/controller/controller.h"
 
-/* Returns the group's own node, or `copy`, which is filled in then. */
-const struct group_node *node_view_node(
+/* Returns a node's state for display: the engine's own, or an adjusted version written to
+ * `copy`. */
+const struct group_node *node_view_get_node_for_display(
     const struct controller *controller, int node, struct group_node *copy);
 
-/* The result of a status check as a word: "running", "stopped" or "unknown". */
-const char *node_view_status(enum group_answer running);
+/* Returns the name of a status check result: "running", "stopped" or "unknown". */
+const char *node_view_status_name(enum group_answer running);
 
-/* Is the node's own Baton known to run? Without peers: true. */
-bool node_view_alive(const struct controller *controller, int node);
+/* Returns true if the node's batond is known to be running. Always true outside peer mode. */
+bool node_view_is_peer_alive(const struct controller *controller, int node);
 
-/* As controller_service, but old news of the other nodes says nothing. */
-void node_view_service(const struct controller *controller, struct controller_service *out);
+/* Like controller_assess_service_health, but reports "in doubt" if the peers' state is stale. */
+void node_view_get_service_state(
+    const struct controller *controller, struct controller_service *out);
 
-/* The same in short: up, down, or neither is proven. */
-enum group_answer node_view_serves(const struct controller *controller);
+/* Returns whether the group serves clients: yes, no, or unsure if neither is proven. */
+enum group_answer node_view_is_serving(const struct controller *controller);
 
-/* What a group is waiting for. */
+/* The step of a move, or the starting or stopping resource, that a group is waiting for. */
 struct node_view_wait {
     int node;
-    char what[GROUP_TEXT_MAX]; /* "start postfix" */
-    const char *detail;        /* of the resource's last status; valid until the next event */
+    char what[GROUP_TEXT_MAX]; /* description, such as "start postfix" */
+    const char *detail; /* the awaited resource's last status text; valid until the next event */
     int64_t since_ms;
-    int64_t due_ms; /* its timeout; GROUP_NEVER_MS if none is known */
+    int64_t due_ms; /* deadline of the awaited step; GROUP_NEVER_MS if unknown */
 };
 
-/* The running step of the plan, else a resource that is starting or stopping on a node that
- * answers. Returns false if there is neither. */
-bool node_view_wait(const struct controller *controller, struct node_view_wait *wait);
+/* Finds what the group waits for: the running step, or else a resource that is starting or stopping
+ * on a reachable node. Returns false if there is neither. */
+bool node_view_find_awaited_step(const struct controller *controller, struct node_view_wait *wait);
 
 #endif

@@ -1,4 +1,4 @@
-/* The headline of a group: one consequence, one cause, one action. */
+/* Builds the headline of a group's status: its effect on the service, the cause, and what to do. */
 #include "api/status/verdict_internal.h"
 
 #include "base/date.h"
@@ -11,9 +11,9 @@
 #include <string.h>
 
 #define ETCD         "To see why: etcdctl endpoint health --cluster"
-#define LONG_WAIT_MS 2000 /* a shorter wait is not in the headline */
+#define LONG_WAIT_MS 2000 /* the status headline mentions only waits at least this long */
 
-void verdict_say(char *text, size_t size, const char *format, ...)
+void verdict_append_sentence(char *text, size_t size, const char *format, ...)
 {
     size_t used = strlen(text);
     va_list args;
@@ -24,11 +24,13 @@ void verdict_say(char *text, size_t size, const char *format, ...)
     va_start(args, format);
     vsnprintf(text + used, size - used, format, args);
     va_end(args);
-    text_mend(text);
+    text_repair_utf8(text);
 }
 
-/* Names of the elements whose `key` is `word`, as "a, b and c". Returns how many there are. */
-static int names_with(const json_t *list, const char *key, const char *word, char names[256])
+/* Formats the names of the elements whose `key` equals `word` as "a, b and c". Returns their
+ * count. */
+static int join_names_of_matching_items(
+    const json_t *list, const char *key, const char *word, char names[256])
 {
     const json_t *item;
     int count = 0, written = 0;
@@ -36,15 +38,16 @@ static int names_with(const json_t *list, const char *key, const char *word, cha
 
     json_array_foreach(list, i, item)
     {
-        count += is(item, key, word) && !is_set(item, "resting");
+        count += json_member_equals(item, key, word) && !json_member_is_true(item, "resting");
     }
     names[0] = '\0';
     json_array_foreach(list, i, item)
     {
-        if (is(item, key, word) && !is_set(item, "resting")) {
+        if (json_member_equals(item, key, word) && !json_member_is_true(item, "resting")) {
             written++;
             snprintf(
-                names + strlen(names), 256 - strlen(names), "%s%s", text_of(item, "name"),
+                names + strlen(names), 256 - strlen(names), "%s%s",
+                get_json_string_or_empty(item, "name"),
                 written == count       ? ""
                 : written == count - 1 ? " and "
                                        : ", ");
@@ -53,10 +56,11 @@ static int names_with(const json_t *list, const char *key, const char *word, cha
     return count;
 }
 
-/* ---- The consequence ------------------------------------------------------------------------- */
+/* ---- The state of the service ---------------------------------------------------------------- */
 
-/* An address on one node and a service on another are not two instances. */
-static bool has_duplicate_resource(const json_t *group)
+/* Returns true if the same resource runs on two nodes. An address on one node and a service on
+ * another do not count as two instances. */
+static bool is_resource_running_on_two_nodes(const json_t *group)
 {
     int running[GROUP_RESOURCES_MAX] = {0};
     const json_t *node;
@@ -67,7 +71,8 @@ static bool has_duplicate_resource(const json_t *group)
         const json_t *resources = json_object_get(node, "resources");
 
         for (size_t r = 0; r < json_array_size(resources) && r < GROUP_RESOURCES_MAX; r++) {
-            if (is(json_array_get(resources, r), "state", "running") && ++running[r] > 1) {
+            if (json_member_equals(json_array_get(resources, r), "state", "running") &&
+                ++running[r] > 1) {
                 return true;
             }
         }
@@ -75,28 +80,31 @@ static bool has_duplicate_resource(const json_t *group)
     return false;
 }
 
-static void say_state(const json_t *group, struct verdict *verdict)
+static void describe_service_state(const json_t *group, struct verdict *verdict)
 {
     const json_t *nodes = json_object_get(group, "nodes");
-    int64_t down_ms = number_of(group, "down_for_ms");
+    int64_t down_ms = get_integer(group, "down_for_ms");
     char names[256], span[64];
-    int running = names_with(nodes, "status", "running", names);
+    int running = join_names_of_matching_items(nodes, "status", "running", names);
 
-    /* What peers say of each other comes late, so a move among them may look like two. */
-    if (running > 1 && has_duplicate_resource(group) &&
+    /* Peers' reports arrive with a delay, so in peer mode a move can look like two instances. */
+    if (running > 1 && is_resource_running_on_two_nodes(group) &&
         !json_is_object(json_object_get(group, "peers"))) {
-        SAY(verdict->state, "runs TWICE, on %s", names);
-    } else if (is(group, "serves", "yes")) {
-        SAY(verdict->state, "runs on %s", text_of(group, "served_by"));
+        APPEND(verdict->state, "runs TWICE, on %s", names);
+    } else if (json_member_equals(group, "serves", "yes")) {
+        APPEND(verdict->state, "runs on %s", get_json_string_or_empty(group, "served_by"));
     } else {
-        SAY(verdict->state, "%s DOWN", is(group, "serves", "no") ? "is" : "may be");
+        APPEND(
+            verdict->state, "%s DOWN", json_member_equals(group, "serves", "no") ? "is" : "may be");
         if (down_ms >= 1000) {
-            SAY(verdict->state, "for %s", date_span(down_ms / 1000 * 1000, span, sizeof span));
+            APPEND(
+                verdict->state, "for %s",
+                date_format_duration(down_ms / 1000 * 1000, span, sizeof span));
         }
     }
 }
 
-static void replace_state(struct verdict *verdict, const char *state)
+static void set_headline_state_text(struct verdict *verdict, const char *state)
 {
     snprintf(verdict->state, sizeof verdict->state, "%s", state);
 }
@@ -108,78 +116,92 @@ bool verdict_add_start_failure(const json_t *node, struct verdict *verdict)
     const json_t *failure = json_object_get(node, "start_failure");
 
     if (json_is_object(failure)) {
-        SAY(verdict->text, "On %s, \"%s\" failed: %s.", text_of(node, "name"),
-            text_of(failure, "step"), text_of(failure, "error"));
+        APPEND(
+            verdict->text, "On %s, \"%s\" failed: %s.", get_json_string_or_empty(node, "name"),
+            get_json_string_or_empty(failure, "step"), get_json_string_or_empty(failure, "error"));
     }
     return json_is_object(failure);
 }
 
-/* Adds the most recent start that failed during this outage, on any node. */
+/* Adds to the status headline the most recent failed start of this outage, on any node. */
 static void add_last_start_failure(const json_t *group, struct verdict *verdict)
 {
     const json_t *node, *last = NULL;
-    int64_t age_ms = number_of(group, "down_for_ms");
+    int64_t age_ms = get_integer(group, "down_for_ms");
     size_t i;
 
     EACH_NODE(group, i, node)
     {
         const json_t *failure = json_object_get(node, "start_failure");
 
-        if (json_is_object(failure) && number_of(failure, "age_ms") <= age_ms) {
-            age_ms = number_of(failure, "age_ms");
+        if (json_is_object(failure) && get_integer(failure, "age_ms") <= age_ms) {
+            age_ms = get_integer(failure, "age_ms");
             last = node;
         }
     }
     verdict_add_start_failure(last, verdict);
 }
 
-/* Adds what the group has been waiting for. */
-static void add_wait(const json_t *group, struct verdict *verdict)
+/* Adds to the status headline the step that the group is waiting for, if the wait is long. */
+static void describe_awaited_step(const json_t *group, struct verdict *verdict)
 {
     const json_t *wait = json_object_get(group, "waiting");
     char span[64];
 
-    if (number_of(wait, "for_ms") < LONG_WAIT_MS) {
+    if (get_integer(wait, "for_ms") < LONG_WAIT_MS) {
         return;
     }
-    SAY(verdict->text, "It has waited %s for \"%s\" on %s.",
-        date_span(number_of(wait, "for_ms") / 1000 * 1000, span, sizeof span),
-        text_of(wait, "what"), text_of(wait, "node"));
+    APPEND(
+        verdict->text, "It has waited %s for \"%s\" on %s.",
+        date_format_duration(get_integer(wait, "for_ms") / 1000 * 1000, span, sizeof span),
+        get_json_string_or_empty(wait, "what"), get_json_string_or_empty(wait, "node"));
 }
 
-static void say_trouble(const json_t *group, const json_t *node, struct verdict *verdict)
+static void describe_node_problem(const json_t *group, const json_t *node, struct verdict *verdict)
 {
-    const char *name = text_of(node, "name");
+    const char *name = get_json_string_or_empty(node, "name");
     char failed[256];
-    int count = names_with(json_object_get(node, "probes"), "status", "fail", failed);
-    const json_t *probe = first_with(node, "probes", "name", failed);
+    int count =
+        join_names_of_matching_items(json_object_get(node, "probes"), "status", "fail", failed);
+    const json_t *probe = find_json_item_by_member(node, "probes", "name", failed);
 
     if (json_is_false(json_object_get(node, "alive"))) {
-        SAY(verdict->text, "The Baton of %s is silent.", name);
-    } else if (is_set(node, "owns_group") && text_of(group, "serves_why")[0] != '\0') {
-        SAY(verdict->text, "%s.", text_of(group, "serves_why"));
-    } else if (is(node, "status", "unknown") && count > 0 && !is_set(node, "answers")) {
-        SAY(verdict->text, "%s does not answer.", name);
+        APPEND(verdict->text, "batond on %s is not reporting.", name);
+    } else if (
+        json_member_is_true(node, "owns_group") &&
+        get_json_string_or_empty(group, "serves_why")[0] != '\0') {
+        APPEND(verdict->text, "%s.", get_json_string_or_empty(group, "serves_why"));
+    } else if (
+        json_member_equals(node, "status", "unknown") && count > 0 &&
+        !json_member_is_true(node, "answers")) {
+        APPEND(verdict->text, "%s does not answer.", name);
     } else if (count == 0 && verdict_add_start_failure(node, verdict)) {
         return;
-    } else if (is(probe, "last", "ok")) {
-        SAY(verdict->text, "On %s, %s had failed, and has just passed again.", name, failed);
-    } else if (text_of(probe, "detail")[0] != '\0') {
-        SAY(verdict->text, "On %s, the probe %s fails: %s.", name, failed,
-            text_of(probe, "detail"));
+    } else if (json_member_equals(probe, "last", "ok")) {
+        APPEND(
+            verdict->text, "On %s, the probe %s had failed, and has just passed again.", name,
+            failed);
+    } else if (get_json_string_or_empty(probe, "detail")[0] != '\0') {
+        APPEND(
+            verdict->text, "On %s, the probe %s fails: %s.", name, failed,
+            get_json_string_or_empty(probe, "detail"));
     } else if (count > 0) {
-        SAY(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
-    } else if (is(node, "healthy", "no")) {
-        SAY(verdict->text, "%s is unhealthy: %s.", name, text_of(node, "health_why"));
-    } else if (is(node, "state", "Active")) { /* so the reason to leave it came from outside */
-        SAY(verdict->text, "Your monitoring system has raised an alarm about %s.", name);
+        APPEND(verdict->text, "On %s, %s %s.", name, failed, count == 1 ? "fails" : "fail");
+    } else if (json_member_equals(node, "healthy", "no")) {
+        APPEND(
+            verdict->text, "%s is unhealthy: %s.", name,
+            get_json_string_or_empty(node, "health_why"));
+    } else if (json_member_equals(
+                   node, "state", "Active")) { /* healthy, so an alert is the cause */
+        APPEND(verdict->text, "Your monitoring system has raised an alarm about %s.", name);
     } else {
-        SAY(verdict->text, "Baton is still checking %s.", name);
+        APPEND(verdict->text, "Baton is still checking %s.", name);
     }
 }
 
-/* Names of the standbys whose fitness is `fit`. A node stays Standby while that is not known. */
-static int standbys_with(const json_t *group, const char *healthy, char names[256])
+/* Lists the standbys whose health is `healthy`. A node stays Standby while its health is
+ * unknown. */
+static int list_standbys_by_health(const json_t *group, const char *healthy, char names[256])
 {
     json_t *standbys = json_array(), *node;
     int count;
@@ -187,273 +209,342 @@ static int standbys_with(const json_t *group, const char *healthy, char names[25
 
     EACH_NODE(group, i, node)
     {
-        if (is(node, "state", "Standby")) {
+        if (json_member_equals(node, "state", "Standby")) {
             json_array_append(standbys, node);
         }
     }
-    count = names_with(standbys, "healthy", healthy, names);
+    count = join_names_of_matching_items(standbys, "healthy", healthy, names);
     json_decref(standbys);
     return count;
 }
 
-static void say_standbys(const json_t *group, struct verdict *verdict)
+static void describe_standbys(const json_t *group, struct verdict *verdict)
 {
     char ready[256], unsure[256];
-    int n_ready = standbys_with(group, "yes", ready);
-    int n_unsure = standbys_with(group, "unsure", unsure);
+    int n_ready = list_standbys_by_health(group, "yes", ready);
+    int n_unsure = list_standbys_by_health(group, "unsure", unsure);
 
     if (n_ready > 0) {
-        SAY(verdict->text, "%s %s ready.", ready, n_ready == 1 ? "is" : "are");
+        APPEND(verdict->text, "%s %s ready.", ready, n_ready == 1 ? "is" : "are");
     } else if (n_unsure > 0) {
-        SAY(verdict->text, "Baton can't tell whether %s %s ready.", unsure,
+        APPEND(
+            verdict->text, "Baton can't tell whether %s %s ready.", unsure,
             n_unsure == 1 ? "is" : "are");
     } else {
-        SAY(verdict->text, "No %sserver is ready.", owner_of(group) != NULL ? "other " : "");
+        APPEND(
+            verdict->text, "No %sserver is ready.",
+            find_active_node(group) != NULL ? "other " : "");
     }
 }
 
-/* The first node that is neither the owner nor a standby nor in maintenance, or NULL. */
-static const json_t *first_unwell(const json_t *group)
+/* Returns the first node that is not the owner, a standby or in maintenance; or NULL. */
+static const json_t *find_impaired_non_active_node(const json_t *group)
 {
     const json_t *node;
     size_t i;
 
     EACH_NODE(group, i, node)
     {
-        if (!is_set(node, "owns_group") && !is(node, "state", "Standby") &&
-            text_of(node, "maintenance")[0] == '\0') {
+        if (!json_member_is_true(node, "owns_group") &&
+            !json_member_equals(node, "state", "Standby") &&
+            get_json_string_or_empty(node, "maintenance")[0] == '\0') {
             return node;
         }
     }
     return NULL;
 }
 
-static void hold_unconfirmed(const json_t *group, const char *name, struct verdict *verdict)
+static void describe_unconfirmed_stop(
+    const json_t *group, const char *name, struct verdict *verdict)
 {
-    const json_t *node = first_with(group, "nodes", "name", name);
-    bool stop_failed = text_of(node, "stop_error")[0] != '\0' && is_set(node, "answers");
-    bool runs_unseen = is(node, "status", "unknown") && is_set(node, "answers") &&
-                       is_set(node, "owns_group") && is(group, "serves", "yes");
+    const json_t *node = find_json_item_by_member(group, "nodes", "name", name);
+    bool stop_failed = get_json_string_or_empty(node, "stop_error")[0] != '\0' &&
+                       json_member_is_true(node, "answers");
+    bool runs_unseen =
+        json_member_equals(node, "status", "unknown") && json_member_is_true(node, "answers") &&
+        json_member_is_true(node, "owns_group") && json_member_equals(group, "serves", "yes");
 
-    if (text_of(node, "listener")[0] != '\0' && !is(node, "status", "unknown")) {
-        SAY(verdict->text, "On %s, %s and belongs to no resource.", name,
-            text_of(node, "listener"));
-        SAY(verdict->advice,
+    if (get_json_string_or_empty(node, "listener")[0] != '\0' &&
+        !json_member_equals(node, "status", "unknown")) {
+        APPEND(
+            verdict->text, "On %s, %s and belongs to no resource that Baton manages.", name,
+            get_json_string_or_empty(node, "listener"));
+        APPEND(
+            verdict->advice,
             "Stop that process. If it is another service, set shared-port=\"true\".");
         return;
     }
     if (stop_failed) {
-        SAY(verdict->text, "Baton can't stop it on %s (%s).", name, text_of(node, "stop_error"));
-    } else if (is(node, "status", "running") || runs_unseen) {
-        SAY(verdict->text, "Baton can't stop it on %s.", name);
-    } else if (is_set(node, "answers")) {
-        SAY(verdict->text, "Baton can't see whether it runs on %s.", name);
+        APPEND(
+            verdict->text, "Baton can't stop it on %s (%s).", name,
+            get_json_string_or_empty(node, "stop_error"));
+    } else if (json_member_equals(node, "status", "running") || runs_unseen) {
+        APPEND(verdict->text, "Baton can't stop it on %s.", name);
+    } else if (json_member_is_true(node, "answers")) {
+        APPEND(verdict->text, "Baton can't see whether the service runs on %s.", name);
     } else {
-        SAY(verdict->text, "%s does not answer.", name);
+        APPEND(verdict->text, "%s does not answer.", name);
     }
-    if (!is(group, "serves", "yes")) {
-        say_standbys(group, verdict);
+    if (!json_member_equals(group, "serves", "yes")) {
+        describe_standbys(group, verdict);
     }
-    if (json_is_object(json_object_get(group, "peers")) && number_of(group, "epoch") == 0) {
-        SAY(verdict->advice, "Check batond on %s. If that server is off: baton failover %s", name,
-            text_of(group, "name"));
+    if (json_is_object(json_object_get(group, "peers")) && get_integer(group, "epoch") == 0) {
+        APPEND(
+            verdict->advice, "Check batond on %s. If that server is off: baton failover %s", name,
+            get_json_string_or_empty(group, "name"));
     } else if (json_is_object(json_object_get(group, "peers"))) {
-        SAY(verdict->advice, "Repair %s, or switch it off: another server takes over then.", name);
+        APPEND(
+            verdict->advice, "Repair %s, or switch it off: another server takes over then.", name);
     } else if (runs_unseen) {
-        SAY(verdict->advice, "Repair Baton's login there. To see how: baton preflight %s",
-            text_of(group, "name"));
+        APPEND(
+            verdict->advice, "Repair Baton's login to that server. To see how: baton preflight %s",
+            get_json_string_or_empty(group, "name"));
     } else {
-        SAY(verdict->advice,
-            stop_failed || is(node, "status", "running") ? "Switch %s off."
-            : is_set(node, "answers")                    ? "Is it stopped on %s?"
-                                                         : "Is %s off?",
+        APPEND(
+            verdict->advice,
+            stop_failed || json_member_equals(node, "status", "running") ? "Switch %s off."
+            : json_member_is_true(node, "answers")                       ? "Is it stopped on %s?"
+                                                                         : "Is %s off?",
             name);
-        SAY(verdict->advice, "Then: baton confirm-stopped %s %s --reason \"how I know\"",
-            text_of(group, "name"), name);
+        APPEND(
+            verdict->advice, "Then: baton confirm-stopped %s %s --reason \"how I know\"",
+            get_json_string_or_empty(group, "name"), name);
     }
 }
 
-/* If all servers are silent to one monitor, the monitor may be the one that is cut off. */
-static bool judge_silence(const json_t *group, struct verdict *verdict)
+/* Reports that no server answers. The controller itself may then be cut off from the network. */
+static bool report_if_all_nodes_unreachable(const json_t *group, struct verdict *verdict)
 {
     const json_t *node;
     size_t i;
 
     EACH_NODE(group, i, node)
     {
-        if (!is(node, "status", "unknown") || is_set(node, "answers")) {
+        if (!json_member_equals(node, "status", "unknown") ||
+            json_member_is_true(node, "answers")) {
             return false;
         }
     }
-    if (i < 2 || is(group, "serves", "yes") || is(group, "phase", "settling") ||
+    if (i < 2 || json_member_equals(group, "serves", "yes") ||
+        json_member_equals(group, "phase", "settling") ||
         json_is_object(json_object_get(group, "peers"))) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    replace_state(verdict, "may be DOWN");
-    SAY(verdict->text, "No server answers.");
-    SAY(verdict->advice, "Is Baton's own machine cut off? Check its network, then the servers.");
+    set_headline_state_text(verdict, "may be DOWN");
+    APPEND(verdict->text, "No server answers.");
+    APPEND(
+        verdict->advice,
+        "Has the machine that runs batond lost its network? Check that, then the servers.");
     return true;
 }
 
-static bool judge_hold(const json_t *group, struct verdict *verdict)
+static bool report_if_group_blocked(const json_t *group, struct verdict *verdict)
 {
     const json_t *blocked = json_object_get(group, "blocked");
-    const json_t *cause = owner_of(group) != NULL ? owner_of(group) : first_unwell(group);
-    const char *name = text_of(group, "name"), *node = text_of(blocked, "node");
+    const json_t *cause = find_active_node(group) != NULL ? find_active_node(group)
+                                                          : find_impaired_non_active_node(group);
+    const char *name = get_json_string_or_empty(group, "name"),
+               *node = get_json_string_or_empty(blocked, "node");
 
     if (!json_is_object(blocked)) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    if (is(blocked, "name", "unconfirmed") && node[0] != '\0') {
-        hold_unconfirmed(group, node, verdict);
-    } else if (is(blocked, "name", "ask")) {
+    if (json_member_equals(blocked, "name", "unconfirmed") && node[0] != '\0') {
+        describe_unconfirmed_stop(group, node, verdict);
+    } else if (json_member_equals(blocked, "name", "ask")) {
         if (cause != NULL) {
-            say_trouble(group, cause, verdict);
+            describe_node_problem(group, cause, verdict);
         }
-        say_standbys(group, verdict);
-        SAY(verdict->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
+        describe_standbys(group, verdict);
+        APPEND(
+            verdict->advice, "Shall %s take over? Then: baton failover %s --to %s%s", node, name,
             node,
-            is(first_with(group, "nodes", "name", node), "healthy", "yes")
+            json_member_equals(
+                find_json_item_by_member(group, "nodes", "name", node), "healthy", "yes")
                 ? ""
                 : " --force --reason TEXT");
-    } else if (is(blocked, "name", "split-brain")) {
-        SAY(verdict->text, "Baton has no record of which one may.");
-        SAY(verdict->advice, "Stop it by hand on all but one; Baton adopts that one.");
-    } else if (is(blocked, "name", "policy")) {
-        SAY(verdict->text, "It can't fail over, the policy is broken: %s.",
-            text_of(blocked, "why"));
-        SAY(verdict->advice, "Correct %s. Then: baton reload",
-            text_of(json_object_get(group, "policy"), "file"));
-    } else if (is(blocked, "name", "epoch") && json_is_object(json_object_get(group, "peers"))) {
-        SAY(verdict->text, "It can't fail over: etcd may be an old copy, or another cluster.");
-        SAY(verdict->advice, "Is it the right etcd? Then: baton resume %s", name);
-    } else if (is(blocked, "name", "epoch")) {
-        SAY(verdict->text,
-            "It can't fail over: a second batond may be at work, or the state is an old copy.");
-        SAY(verdict->advice, "Is this the only batond, with the right state? Then: baton resume %s",
+    } else if (json_member_equals(blocked, "name", "split-brain")) {
+        APPEND(verdict->text, "Baton has no record of which is the active node.");
+        APPEND(
+            verdict->advice,
+            "Stop the service by hand on all servers but one; Baton adopts that one.");
+    } else if (json_member_equals(blocked, "name", "policy")) {
+        APPEND(
+            verdict->text, "The group can't fail over, the policy is broken: %s.",
+            get_json_string_or_empty(blocked, "why"));
+        APPEND(
+            verdict->advice, "Correct %s. Then: baton reload",
+            get_json_string_or_empty(json_object_get(group, "policy"), "file"));
+    } else if (
+        json_member_equals(blocked, "name", "epoch") &&
+        json_is_object(json_object_get(group, "peers"))) {
+        APPEND(
+            verdict->text, "The group can't fail over: etcd may have been restored from an old "
+                           "copy, or be another cluster.");
+        APPEND(verdict->advice, "Is it the right etcd? Then: baton resume %s", name);
+    } else if (json_member_equals(blocked, "name", "epoch")) {
+        APPEND(
+            verdict->text, "The group can't fail over: a second batond may be running, or the "
+                           "state is an old copy.");
+        APPEND(
+            verdict->advice, "Is this the only batond, with the right state? Then: baton resume %s",
             name);
-    } else if (is(blocked, "name", "journal")) {
-        SAY(verdict->text, "It can't fail over: %s.", text_of(blocked, "why"));
-        SAY(verdict->advice, "Make room on the disk of the state directory; Baton then goes on.");
+    } else if (json_member_equals(blocked, "name", "journal")) {
+        APPEND(
+            verdict->text, "The group can't fail over: %s.",
+            get_json_string_or_empty(blocked, "why"));
+        APPEND(
+            verdict->advice, "Make room on the disk of the state directory; Baton then continues.");
     } else {
-        SAY(verdict->text, "It can't fail over: %s.", text_of(blocked, "why"));
-        SAY(verdict->advice,
+        APPEND(
+            verdict->text, "The group can't fail over: %s.",
+            get_json_string_or_empty(blocked, "why"));
+        APPEND(
+            verdict->advice,
             "This is a bug: keep the log and the journal, and report it. Then: baton resume %s",
             name);
     }
     return true;
 }
 
-/* A Baton on every node, and this one or the owner can't reach etcd. */
-static bool judge_sight(const json_t *group, struct verdict *verdict)
+/* Reports, in peer mode, that this node or the owner can't reach etcd. */
+static bool report_if_etcd_unreachable(const json_t *group, struct verdict *verdict)
 {
     const json_t *peers = json_object_get(group, "peers");
     const json_t *failsafe = json_object_get(peers, "failsafe");
-    const char *self = text_of(peers, "self"), *last = text_of(peers, "decides");
-    bool is_renewed = text_of(json_object_get(peers, "lease"), "error")[0] == '\0';
+    const char *self = get_json_string_or_empty(peers, "self"),
+               *last = get_json_string_or_empty(peers, "owner");
+    bool is_renewed = get_json_string_or_empty(json_object_get(peers, "lease"), "error")[0] == '\0';
     char stale[64];
 
-    date_span(number_of(peers, "stale_ms") / 1000 * 1000, stale, sizeof stale);
-    if (text_of(failsafe, "active_node")[0] != '\0') {
+    date_format_duration(get_integer(peers, "stale_ms") / 1000 * 1000, stale, sizeof stale);
+    if (get_json_string_or_empty(failsafe, "active_node")[0] != '\0') {
         verdict->level = VERDICT_WARNING;
         snprintf(
-            verdict->state, sizeof verdict->state, "is held by %s",
-            text_of(failsafe, "active_node"));
-        SAY(verdict->text,
-            "It can't reach etcd, and keeps the baton by failsafe (last heard %lld s ago).",
-            (long long)number_of(failsafe, "asked_ago_ms") / 1000);
-    } else if (number_of(peers, "stale_ms") == 0) {
+            verdict->state, sizeof verdict->state, "is owned by %s",
+            get_json_string_or_empty(failsafe, "active_node"));
+        APPEND(
+            verdict->text,
+            "That node can't reach etcd, but keeps the group by its peers' consent (failsafe; last "
+            "heard %lld s ago).",
+            (long long)get_integer(failsafe, "asked_ago_ms") / 1000);
+    } else if (get_integer(peers, "stale_ms") == 0) {
         return false;
-    } else if (is_set(peers, "blind") && is_renewed) {
+    } else if (json_member_is_true(peers, "service_unknown") && is_renewed) {
         verdict->level = VERDICT_UNKNOWN;
-        replace_state(verdict, "is in an UNKNOWN state");
-        SAY(verdict->text, "etcd is back, but %s has had no news of the other nodes for %s.", self,
-            stale);
+        set_headline_state_text(verdict, "is in an UNKNOWN state");
+        APPEND(
+            verdict->text, "etcd is back, but %s has had no updates from the other nodes for %s.",
+            self, stale);
         return true;
-    } else if (is_set(peers, "blind") || !is(group, "active_node", self)) {
-        verdict->level = is_set(peers, "blind") ? VERDICT_UNKNOWN : VERDICT_CRITICAL;
-        replace_state(verdict, is_set(peers, "blind") ? "is in an UNKNOWN state" : "may be DOWN");
-        SAY(verdict->text, "%s has not reached etcd for %s.", self, stale);
-        if (!is_set(peers, "blind")) {
-            SAY(verdict->text, "%s",
-                last[0] != '\0' ? "It has lost the baton." : "Nobody held the baton then.");
+    } else if (
+        json_member_is_true(peers, "service_unknown") ||
+        !json_member_equals(group, "active_node", self)) {
+        verdict->level =
+            json_member_is_true(peers, "service_unknown") ? VERDICT_UNKNOWN : VERDICT_CRITICAL;
+        set_headline_state_text(
+            verdict, json_member_is_true(peers, "service_unknown") ? "is in an UNKNOWN state"
+                                                                   : "may be DOWN");
+        APPEND(verdict->text, "%s has not reached etcd for %s.", self, stale);
+        if (!json_member_is_true(peers, "service_unknown")) {
+            APPEND(
+                verdict->text, "%s",
+                last[0] != '\0' ? "It has lost its lease."
+                                : "No node owned the group at the last contact.");
         } else if (last[0] != '\0') {
-            SAY(verdict->text, "The last known active node is %s.", last);
+            APPEND(verdict->text, "The last known active node is %s.", last);
         }
     } else {
-        verdict->level =
-            is(owner_of(group), "state", "Active") ? VERDICT_WARNING : VERDICT_CRITICAL;
-        SAY(verdict->text, "It can't fail over: %s has not reached etcd for %s%s.", self, stale,
-            is_set(failsafe, "serves") ? ", and serves by failsafe" : "");
+        verdict->level = json_member_equals(find_active_node(group), "state", "Active")
+                             ? VERDICT_WARNING
+                             : VERDICT_CRITICAL;
+        APPEND(
+            verdict->text, "The group can't fail over: %s has not reached etcd for %s%s.", self,
+            stale, json_member_is_true(failsafe, "serves") ? ", and serves by failsafe" : "");
     }
-    SAY(verdict->advice, ETCD);
+    APPEND(verdict->advice, ETCD);
     return true;
 }
 
-static bool judge_start(const json_t *group, struct verdict *verdict)
+static bool report_if_daemon_starting(const json_t *group, struct verdict *verdict)
 {
-    if (!is(group, "phase", "settling")) {
+    if (!json_member_equals(group, "phase", "settling")) {
         return false;
     }
     verdict->level = VERDICT_UNKNOWN;
-    replace_state(verdict, "is being checked");
-    SAY(verdict->text, "batond does not know yet who serves.");
+    set_headline_state_text(verdict, "is being checked");
+    APPEND(verdict->text, "batond does not know yet which node serves.");
     return true;
 }
 
-static bool judge_move(const json_t *group, struct verdict *verdict)
+static bool report_if_move_running(const json_t *group, struct verdict *verdict)
 {
     const json_t *move = json_object_get(group, "move");
-    bool planned = is(move, "kind", "failback") || is(move, "kind", "move");
-    const char *target = text_of(move, "target");
+    bool planned =
+        json_member_equals(move, "kind", "failback") || json_member_equals(move, "kind", "move");
+    const char *target = get_json_string_or_empty(move, "target");
 
     if (!json_is_object(move)) {
         return false;
     }
-    if (planned && number_of(group, "down_for_ms") < CONTROLLER_PLANNED_OUTAGE_MS) {
+    if (planned && get_integer(group, "down_for_ms") < CONTROLLER_PLANNED_OUTAGE_MS) {
         verdict->level = VERDICT_WARNING;
         snprintf(verdict->state, sizeof verdict->state, "is moving to %s", target);
-        SAY(verdict->text, "This is a planned move.");
-    } else if (planned || is(move, "kind", "failover") || is(move, "kind", "start")) {
+        APPEND(verdict->text, "This is a planned move.");
+    } else if (
+        planned || json_member_equals(move, "kind", "failover") ||
+        json_member_equals(move, "kind", "start")) {
         verdict->level = VERDICT_CRITICAL;
-        SAY(verdict->text, "Baton is %s %s.",
-            is(move, "kind", "start") ? "starting it on" : "moving it to", target);
+        APPEND(
+            verdict->text, "Baton is %s %s.",
+            json_member_equals(move, "kind", "start") ? "starting it on" : "moving it to", target);
         add_last_start_failure(group, verdict);
-    } else if (is(move, "kind", "evict")) {
-        bool stopped = is(first_with(group, "nodes", "name", target), "status", "stopped");
+    } else if (json_member_equals(move, "kind", "evict")) {
+        bool stopped = json_member_equals(
+            find_json_item_by_member(group, "nodes", "name", target), "status", "stopped");
 
-        verdict->level = stopped && is(group, "serves", "yes") ? VERDICT_WARNING : VERDICT_CRITICAL;
-        SAY(verdict->text, "Baton is %s on %s%s.",
-            stopped ? "making sure that it has stopped" : "stopping it", target,
-            stopped || is(group, "active_node", target) ? "" : ", which is not the active node");
-    } else if (is(group, "active_node", target) && !is(owner_of(group), "state", "Active")) {
+        verdict->level = stopped && json_member_equals(group, "serves", "yes") ? VERDICT_WARNING
+                                                                               : VERDICT_CRITICAL;
+        APPEND(
+            verdict->text, "Baton is %s on %s%s.",
+            stopped ? "making sure that the service has stopped" : "stopping it", target,
+            stopped || json_member_equals(group, "active_node", target)
+                ? ""
+                : ", which is not the active node");
+    } else if (
+        json_member_equals(group, "active_node", target) &&
+        !json_member_equals(find_active_node(group), "state", "Active")) {
         verdict->level = VERDICT_CRITICAL;
-        say_trouble(group, owner_of(group), verdict);
-        SAY(verdict->text, "Baton is repairing it there.");
+        describe_node_problem(group, find_active_node(group), verdict);
+        APPEND(verdict->text, "Baton is repairing it there.");
     } else {
         return false;
     }
-    add_wait(group, verdict);
+    describe_awaited_step(group, verdict);
     verdict->busy = true;
     return true;
 }
 
-static bool judge_pause(const json_t *group, struct verdict *verdict)
+static bool report_if_group_paused(const json_t *group, struct verdict *verdict)
 {
-    if (!is_set(group, "paused")) {
+    if (!json_member_is_true(group, "paused")) {
         return false;
     }
     verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
     verdict->topic = VERDICT_PAUSE;
-    SAY(verdict->text, "Baton is paused and moves nothing (%s).", text_of(group, "paused_why"));
-    SAY(verdict->advice, "Is the work done? Then: baton resume %s", text_of(group, "name"));
+    APPEND(
+        verdict->text, "Baton is paused and moves nothing (%s).",
+        get_json_string_or_empty(group, "paused_why"));
+    APPEND(
+        verdict->advice, "Is the work done? Then: baton resume %s",
+        get_json_string_or_empty(group, "name"));
     return true;
 }
 
-/* One that may have been forgotten is named first. */
-static bool judge_maintenance(const json_t *group, struct verdict *verdict)
+/* Reports a node in maintenance, preferring one whose maintenance may have been forgotten. */
+static bool report_if_node_in_maintenance(const json_t *group, struct verdict *verdict)
 {
     const json_t *node, *out = NULL;
     char when[96] = "", span[64];
@@ -461,145 +552,165 @@ static bool judge_maintenance(const json_t *group, struct verdict *verdict)
 
     EACH_NODE(group, i, node)
     {
-        if (text_of(node, "maintenance")[0] != '\0' &&
-            (out == NULL || is_set(node, "maintenance_forgotten"))) {
+        if (get_json_string_or_empty(node, "maintenance")[0] != '\0' &&
+            (out == NULL || json_member_is_true(node, "maintenance_forgotten"))) {
             out = node;
         }
     }
     if (out == NULL) {
         return false;
     }
-    if (text_of(out, "maintenance_until")[0] != '\0') {
+    if (get_json_string_or_empty(out, "maintenance_until")[0] != '\0') {
         snprintf(
             when, sizeof when, " for another %s",
-            date_span(number_of(out, "maintenance_left_ms") / 1000 * 1000, span, sizeof span));
-    } else if (is_set(out, "maintenance_forgotten")) {
+            date_format_duration(
+                get_integer(out, "maintenance_left_ms") / 1000 * 1000, span, sizeof span));
+    } else if (json_member_is_true(out, "maintenance_forgotten")) {
         snprintf(
-            when, sizeof when, " for %lld h and may be forgotten",
-            (long long)(number_of(out, "maintenance_for_ms") / 3600000));
+            when, sizeof when, " for %lld h: somebody may have forgotten to end the maintenance",
+            (long long)(get_integer(out, "maintenance_for_ms") / 3600000));
     }
     verdict->level = verdict->level == VERDICT_OK ? VERDICT_WARNING : verdict->level;
     verdict->topic = VERDICT_MAINTENANCE;
-    SAY(verdict->text, "%s is in maintenance%s.", text_of(out, "name"), when);
-    SAY(verdict->advice, "Is the work done? Then: baton maintenance %s %s --end",
-        text_of(group, "name"), text_of(out, "name"));
+    APPEND(verdict->text, "%s is in maintenance%s.", get_json_string_or_empty(out, "name"), when);
+    APPEND(
+        verdict->advice, "Is the work done? Then: baton maintenance %s %s --end",
+        get_json_string_or_empty(group, "name"), get_json_string_or_empty(out, "name"));
     return true;
 }
 
-static bool judge_service(const json_t *group, struct verdict *verdict)
+static bool report_if_service_down(const json_t *group, struct verdict *verdict)
 {
-    const json_t *owner = owner_of(group);
+    const json_t *owner = find_active_node(group);
 
-    if (first_with(group, "nodes", "state", "Active") != NULL && !is(group, "serves", "no")) {
+    if (find_json_item_by_member(group, "nodes", "state", "Active") != NULL &&
+        !json_member_equals(group, "serves", "no")) {
         return false;
     }
     verdict->level = VERDICT_CRITICAL;
-    if (owner != NULL && (!is_set(group, "paused") || !is(group, "serves", "yes"))) {
-        say_trouble(group, owner, verdict);
-    } else if (owner == NULL && is(group, "serves", "unsure")) {
-        SAY(verdict->text, "%s.", text_of(group, "serves_why"));
+    if (owner != NULL &&
+        (!json_member_is_true(group, "paused") || !json_member_equals(group, "serves", "yes"))) {
+        describe_node_problem(group, owner, verdict);
+    } else if (owner == NULL && json_member_equals(group, "serves", "unsure")) {
+        APPEND(verdict->text, "%s.", get_json_string_or_empty(group, "serves_why"));
     } else if (owner == NULL) {
         add_last_start_failure(group, verdict);
     }
-    if (judge_pause(group, verdict) || (first_with(group, "nodes", "state", "Standby") == NULL &&
-                                        judge_maintenance(group, verdict))) {
+    if (report_if_group_paused(group, verdict) ||
+        (find_json_item_by_member(group, "nodes", "state", "Standby") == NULL &&
+         report_if_node_in_maintenance(group, verdict))) {
         return true;
     }
-    say_standbys(group, verdict);
-    if (first_with(group, "nodes", "blocked", "ask") != NULL) {
-        SAY(verdict->advice, "Shall another server take over? Then: baton failover %s",
-            text_of(group, "name"));
+    describe_standbys(group, verdict);
+    if (find_json_item_by_member(group, "nodes", "blocked", "ask") != NULL) {
+        APPEND(
+            verdict->advice, "Shall another server take over? Then: baton failover %s",
+            get_json_string_or_empty(group, "name"));
     } else {
-        SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
+        APPEND(
+            verdict->advice, "To see what Baton waits for: baton why %s",
+            get_json_string_or_empty(group, "name"));
     }
     return true;
 }
 
-/* The active node is still Active, but it is not proven that clients are served. */
-static bool judge_doubt(const json_t *group, struct verdict *verdict)
+/* Reports that the owner is still Active, but it is not proven that clients are served. */
+static bool report_if_serving_unconfirmed(const json_t *group, struct verdict *verdict)
 {
-    if (!is(group, "serves", "unsure")) {
+    if (!json_member_equals(group, "serves", "unsure")) {
         return false;
     }
     verdict->level = VERDICT_WARNING;
-    SAY(verdict->text, "%s.", text_of(group, "serves_why"));
-    SAY(verdict->advice, "To see what Baton waits for: baton why %s", text_of(group, "name"));
+    APPEND(verdict->text, "%s.", get_json_string_or_empty(group, "serves_why"));
+    APPEND(
+        verdict->advice, "To see what Baton waits for: baton why %s",
+        get_json_string_or_empty(group, "name"));
     return true;
 }
 
-static bool judge_guardian(const json_t *peers, struct verdict *verdict)
+static bool report_if_guardian_error(const json_t *peers, struct verdict *verdict)
 {
-    const char *error = text_of(json_object_get(peers, "guardian"), "error");
+    const char *error = get_json_string_or_empty(json_object_get(peers, "guardian"), "error");
 
     if (error[0] != '\0') {
         verdict->level = VERDICT_WARNING;
-        SAY(verdict->text, "%s can't serve without its guardian: %s.", text_of(peers, "self"),
-            error);
-        SAY(verdict->advice, "To see why: systemctl status baton-guardian");
+        APPEND(
+            verdict->text, "%s can't serve without baton-guardian: %s.",
+            get_json_string_or_empty(peers, "self"), error);
+        APPEND(verdict->advice, "To see why: systemctl status baton-guardian");
     }
     return error[0] != '\0';
 }
 
-/* A Baton on every node, and a store that can only be read, or a guardian that is gone. */
-static bool judge_store(const json_t *group, struct verdict *verdict)
+/* Reports, in peer mode, that etcd rejects writes or that the guardian is unreachable. */
+static bool report_etcd_or_guardian_error(const json_t *group, struct verdict *verdict)
 {
     const json_t *lease = json_object_get(json_object_get(group, "peers"), "lease");
 
-    if (text_of(lease, "refusal")[0] == '\0') {
-        return judge_guardian(json_object_get(group, "peers"), verdict);
+    if (get_json_string_or_empty(lease, "refusal")[0] == '\0') {
+        return report_if_guardian_error(json_object_get(group, "peers"), verdict);
     }
     verdict->level = VERDICT_CRITICAL;
-    SAY(verdict->text, "It can't fail over, etcd takes no writes: %s.", text_of(lease, "refusal"));
-    SAY(verdict->advice, "To see why: etcdctl alarm list");
+    APPEND(
+        verdict->text, "The group can't fail over, etcd rejects writes: %s.",
+        get_json_string_or_empty(lease, "refusal"));
+    APPEND(verdict->advice, "To see why: etcdctl alarm list");
     return true;
 }
 
-static bool judge_standbys(const json_t *group, struct verdict *verdict)
+static bool report_if_standby_impaired(const json_t *group, struct verdict *verdict)
 {
-    const json_t *node = first_unwell(group);
+    const json_t *node = find_impaired_non_active_node(group);
 
     if (node == NULL) {
         return false;
     }
     verdict->level = VERDICT_WARNING;
-    say_trouble(group, node, verdict);
+    describe_node_problem(group, node, verdict);
     if (json_is_false(json_object_get(node, "alive"))) {
-        SAY(verdict->advice, "Is %s on? There: systemctl status batond", text_of(node, "name"));
-    } else if (is(node, "healthy", "no")) {
-        SAY(verdict->advice, "Repair %s: until then it can't take over.", text_of(node, "name"));
+        APPEND(
+            verdict->advice, "Is %s on? There: systemctl status batond",
+            get_json_string_or_empty(node, "name"));
+    } else if (json_member_equals(node, "healthy", "no")) {
+        APPEND(
+            verdict->advice, "Repair %s: until then it can't take over.",
+            get_json_string_or_empty(node, "name"));
     }
     return true;
 }
 
-void verdict_judge(const json_t *group, struct verdict *verdict)
+void verdict_evaluate_group_status(const json_t *group, struct verdict *verdict)
 {
-    /* The worst first. */
-    static bool (*const judges[])(const json_t *, struct verdict *) = {
-        judge_silence, judge_hold,     judge_sight,       judge_start,
-        judge_move,    judge_service,  judge_store,       judge_pause,
-        judge_doubt,   judge_standbys, judge_maintenance, verdict_judge_risks,
+    /* The checks that produce the status headline, most severe first; the first match is used. */
+    static bool (*const checks[])(const json_t *, struct verdict *) = {
+        report_if_all_nodes_unreachable, report_if_group_blocked,
+        report_if_etcd_unreachable,      report_if_daemon_starting,
+        report_if_move_running,          report_if_service_down,
+        report_etcd_or_guardian_error,   report_if_group_paused,
+        report_if_serving_unconfirmed,   report_if_standby_impaired,
+        report_if_node_in_maintenance,   verdict_warn_of_failover_risk,
     };
     size_t i = 0;
 
     memset(verdict, 0, sizeof *verdict);
-    say_state(group, verdict);
-    while (i < sizeof judges / sizeof judges[0] && !judges[i](group, verdict)) {
+    describe_service_state(group, verdict);
+    while (i < sizeof checks / sizeof checks[0] && !checks[i](group, verdict)) {
         i++;
     }
-    if (verdict->level == VERDICT_OK && is_set(group, "shadow")) {
-        SAY(verdict->text, "This batond is a shadow, and moves nothing.");
+    if (verdict->level == VERDICT_OK && json_member_is_true(group, "shadow")) {
+        APPEND(verdict->text, "This batond runs in shadow mode, and moves nothing.");
     } else if (verdict->level == VERDICT_OK) {
-        say_standbys(group, verdict);
+        describe_standbys(group, verdict);
     }
-    verdict_add_controller(group, verdict);
-    verdict_add_certificates(group, verdict);
+    verdict_warn_active_on_controller(group, verdict);
+    verdict_warn_certificate_expiry(group, verdict);
 }
 
-char *verdict_headline(const json_t *group, const struct verdict *verdict, bool with_advice)
+char *verdict_format_headline(const json_t *group, const struct verdict *verdict, bool with_advice)
 {
     bool advises = with_advice && verdict->advice[0] != '\0';
 
-    return text_format(
-        "%s %s. %s%s%s", text_of(group, "name"), verdict->state, verdict->text, advises ? " " : "",
-        advises ? verdict->advice : "");
+    return text_format_alloc(
+        "%s %s. %s%s%s", get_json_string_or_empty(group, "name"), verdict->state, verdict->text,
+        advises ? " " : "", advises ? verdict->advice : "");
 }

@@ -1,4 +1,4 @@
-/* What the files of the verdict share: they read a group's JSON, and write sentences. */
+/* Helpers shared by the verdict files, for reading a group's JSON and appending sentences. */
 #ifndef BATON_API_STATUS_VERDICT_INTERNAL_H
 #define BATON_API_STATUS_VERDICT_INTERNAL_H
 
@@ -6,49 +6,50 @@
 
 #include <string.h>
 
-/* Adds a sentence to one of the verdict's texts. */
-#define SAY(field, ...) verdict_say(field, sizeof(field), __VA_ARGS__)
-void verdict_say(char *text, size_t size, const char *format, ...)
+/* Appends a sentence to one of the text buffers of a status headline. */
+#define APPEND(field, ...) verdict_append_sentence(field, sizeof(field), __VA_ARGS__)
+void verdict_append_sentence(char *text, size_t size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Adds the error of the last failed start on `node`. Returns false if there is none. */
+/* Adds the error of the last failed start on `node` to the headline. Returns false if none. */
 bool verdict_add_start_failure(const json_t *node, struct verdict *verdict);
 
-/* Says what endangers the next failover, and returns true; false if nothing does. */
-bool verdict_judge_risks(const json_t *group, struct verdict *verdict);
+/* Describes the first risk to the next failover and returns true. Returns false if there is
+ * none. */
+bool verdict_warn_of_failover_risk(const json_t *group, struct verdict *verdict);
 
 /* Adds a warning if the service runs on the controller's own machine. */
-void verdict_add_controller(const json_t *group, struct verdict *verdict);
+void verdict_warn_active_on_controller(const json_t *group, struct verdict *verdict);
 
-/* Adds a certificate that ends soon, or has ended, to whatever was found. */
-void verdict_add_certificates(const json_t *group, struct verdict *verdict);
+/* Adds a warning about a certificate that has expired or expires soon. */
+void verdict_warn_certificate_expiry(const json_t *group, struct verdict *verdict);
 
 #define EACH_NODE(group, i, node) json_array_foreach(json_object_get(group, "nodes"), i, node)
 
-static inline const char *text_of(const json_t *object, const char *key)
+static inline const char *get_json_string_or_empty(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
 
     return text == NULL ? "" : text;
 }
 
-static inline int64_t number_of(const json_t *object, const char *key)
+static inline int64_t get_integer(const json_t *object, const char *key)
 {
     return json_integer_value(json_object_get(object, key));
 }
 
-static inline bool is(const json_t *object, const char *key, const char *word)
+static inline bool json_member_equals(const json_t *object, const char *key, const char *word)
 {
-    return strcmp(text_of(object, key), word) == 0;
+    return strcmp(get_json_string_or_empty(object, key), word) == 0;
 }
 
-static inline bool is_set(const json_t *object, const char *key)
+static inline bool json_member_is_true(const json_t *object, const char *key)
 {
     return json_is_true(json_object_get(object, key));
 }
 
-/* The first element of the array `list` whose `key` is `word`, or NULL. */
-static inline const json_t *first_with(
+/* Returns the first element of the array `list` whose `key` equals `word`, or NULL. */
+static inline const json_t *find_json_item_by_member(
     const json_t *object, const char *list, const char *key, const char *word)
 {
     const json_t *item;
@@ -56,16 +57,17 @@ static inline const json_t *first_with(
 
     json_array_foreach(json_object_get(object, list), i, item)
     {
-        if (is(item, key, word)) {
+        if (json_member_equals(item, key, word)) {
             return item;
         }
     }
     return NULL;
 }
 
-static inline const json_t *owner_of(const json_t *group)
+static inline const json_t *find_active_node(const json_t *group)
 {
-    return first_with(group, "nodes", "name", text_of(group, "active_node"));
+    return find_json_item_by_member(
+        group, "nodes", "name", get_json_string_or_empty(group, "active_node"));
 }
 
 #endif

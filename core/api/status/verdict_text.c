@@ -1,28 +1,28 @@
-/* Verdicts as monitoring systems want them. */
+/* Formats verdicts for monitoring systems: Nagios, PRTG and plain JSON. */
 #include "api/status/verdict_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define STATE_LOOKUP "baton.state" /* tools/monitoring/baton.state.ovl */
+#define STATE_LOOKUP "baton.state" /* PRTG lookup in tools/monitoring/baton.state.ovl */
 #define NODE_LOOKUP  "baton.node"
 
 static const char *const level_names[] = {"ok", "warning", "critical", "unknown"};
 static const char *const level_words[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
 
-json_t *verdict_json(const json_t *group)
+json_t *verdict_to_json(const json_t *group)
 {
     struct verdict verdict;
 
-    verdict_judge(group, &verdict);
+    verdict_evaluate_group_status(group, &verdict);
     return json_pack(
         "{s:s,s:b,s:s,s:s,s:s}", "level", level_names[verdict.level], "busy", verdict.busy, "state",
         verdict.state, "text", verdict.text, "advice", verdict.advice);
 }
 
-/* The names of the servers that are in maintenance; a new reference. */
-static json_t *in_maintenance(const json_t *group)
+/* Returns a new JSON array with the names of the nodes that are in maintenance. */
+static json_t *list_nodes_in_maintenance(const json_t *group)
 {
     json_t *names = json_array();
     const json_t *node;
@@ -30,31 +30,30 @@ static json_t *in_maintenance(const json_t *group)
 
     json_array_foreach(json_object_get(group, "nodes"), i, node)
     {
-        if (text_of(node, "maintenance")[0] != '\0') {
+        if (get_json_string_or_empty(node, "maintenance")[0] != '\0') {
             json_array_append(names, json_object_get(node, "name"));
         }
     }
     return names;
 }
 
-static int count_in_maintenance(const json_t *group)
+static int count_nodes_in_maintenance(const json_t *group)
 {
-    json_t *names = in_maintenance(group);
+    json_t *names = list_nodes_in_maintenance(group);
     int count = (int)json_array_size(names);
 
     json_decref(names);
     return count;
 }
 
-/* A probe that is made on this node now, and was. */
-static bool has_latency(const json_t *probe)
+/* Returns true if the probe is active on its node and has run at least once. */
+static bool has_probe_latency(const json_t *probe)
 {
-    return !json_is_true(json_object_get(probe, "resting")) &&
-           json_object_get(probe, "age_ms") != NULL;
+    return !json_member_is_true(probe, "resting") && json_object_get(probe, "age_ms") != NULL;
 }
 
-/* How bad: what is known to be bad comes before what is not known. */
-static int weight(enum verdict_level level)
+/* Returns the severity of a level for sorting. Warning and critical rank above unknown. */
+static int get_severity_sort_rank(enum verdict_level level)
 {
     return level == VERDICT_CRITICAL  ? 3
            : level == VERDICT_WARNING ? 2
@@ -62,8 +61,8 @@ static int weight(enum verdict_level level)
                                       : 1;
 }
 
-/* One line, without what has a meaning to Nagios. */
-static void put_plain(FILE *out, const char *text)
+/* Writes `text` as one line. Replaces '|', which starts the performance data in Nagios. */
+static void write_sanitized_line(FILE *out, const char *text)
 {
     for (; *text != '\0'; text++) {
         fputc(*text == '|' ? '/' : (unsigned char)*text < ' ' ? ' ' : *text, out);
@@ -72,46 +71,45 @@ static void put_plain(FILE *out, const char *text)
 
 /* ---- Nagios ---------------------------------------------------------------------------------- */
 
-/* 'label'=value[unit];[warn];[crit];[min];[max], by the plugins' guidelines. */
-static void put_figures(FILE *out, const json_t *group, bool alone)
+/* Writes Nagios performance data: 'label'=value[unit];[warn];[crit];[min];[max]. */
+static void write_nagios_performance_data(FILE *out, const json_t *group, bool alone)
 {
     const json_t *moves = json_object_get(group, "moves"), *probe;
-    const char *name = alone ? "" : text_of(group, "name"), *gap = alone ? "" : " ";
+    const char *name = alone ? "" : get_json_string_or_empty(group, "name"),
+               *gap = alone ? "" : " ";
     size_t i;
 
     fprintf(
         out, " '%s%sactive'=%d;;1:;0;1", name, gap,
-        strcmp(text_of(owner_of(group), "state"), "Active") == 0);
-    fprintf(
-        out, " '%s%smoves'=%d;;;0;%d", name, gap, (int)number_of(moves, "count"),
-        (int)number_of(moves, "max"));
+        json_member_equals(find_active_node(group), "state", "Active"));
+    fprintf(out, " '%s%smoves'=%d;;;0", name, gap, (int)get_integer(moves, "count"));
     if (!alone) {
         return;
     }
-    fprintf(out, " 'epoch'=%lld", (long long)number_of(group, "epoch"));
-    json_array_foreach(json_object_get(owner_of(group), "probes"), i, probe)
+    fprintf(out, " 'epoch'=%lld", (long long)get_integer(group, "epoch"));
+    json_array_foreach(json_object_get(find_active_node(group), "probes"), i, probe)
     {
-        int64_t us = number_of(probe, "latency_us");
+        int64_t us = get_integer(probe, "latency_us");
 
-        if (has_latency(probe)) {
+        if (has_probe_latency(probe)) {
             fprintf(
-                out, " '%s'=%lld.%06llds;;;0", text_of(probe, "name"), (long long)(us / 1000000),
-                (long long)(us % 1000000));
+                out, " '%s'=%lld.%06llds;;;0", get_json_string_or_empty(probe, "name"),
+                (long long)(us / 1000000), (long long)(us % 1000000));
         }
     }
-    fprintf(out, " 'maintenance'=%d;;;0", count_in_maintenance(group));
+    fprintf(out, " 'maintenance'=%d;;;0", count_nodes_in_maintenance(group));
 }
 
-static void put_one(FILE *out, const json_t *group, const struct verdict *verdict)
+static void write_headline(FILE *out, const json_t *group, const struct verdict *verdict)
 {
-    char *headline = verdict_headline(group, verdict, true);
+    char *headline = verdict_format_headline(group, verdict, true);
 
-    put_plain(out, headline);
+    write_sanitized_line(out, headline);
     free(headline);
 }
 
-/* Those that are not well, the worst first; or that all are. */
-static void put_summary(
+/* Writes the headlines of the groups with problems, worst first, or that all groups are served. */
+static void write_headlines_worst_first(
     FILE *out, const json_t *groups, const struct verdict *verdict, size_t count)
 {
     const char *gap = "";
@@ -120,9 +118,9 @@ static void put_summary(
 
     for (bad = 3; bad > 0; bad--) {
         for (i = 0; i < count; i++) {
-            if (weight(verdict[i].level) == bad) {
+            if (get_severity_sort_rank(verdict[i].level) == bad) {
                 fputs(gap, out);
-                put_one(out, json_array_get(groups, i), &verdict[i]);
+                write_headline(out, json_array_get(groups, i), &verdict[i]);
                 gap = " // ";
             }
         }
@@ -131,92 +129,93 @@ static void put_summary(
         return;
     }
     if (count == 1) {
-        put_one(out, json_array_get(groups, 0), &verdict[0]);
+        write_headline(out, json_array_get(groups, 0), &verdict[0]);
     } else {
         fprintf(out, "%zu groups are served", count);
     }
 }
 
-static void put_nagios(
+static void write_nagios_output(
     FILE *out, const json_t *groups, const struct verdict *verdict, size_t count,
     enum verdict_level level)
 {
     size_t i;
 
     fprintf(out, "BATON %s - ", level_words[level]);
-    put_summary(out, groups, verdict, count);
+    write_headlines_worst_first(out, groups, verdict, count);
     fputs(" |", out);
     for (i = 0; i < count; i++) {
-        put_figures(out, json_array_get(groups, i), count == 1);
+        write_nagios_performance_data(out, json_array_get(groups, i), count == 1);
     }
     fputc('\n', out);
 }
 
 /* ---- PRTG ------------------------------------------------------------------------------------ */
 
-/* Takes the reference of `value`. */
-static void add_channel(
+/* Appends a PRTG channel to `result`. Steals the reference to `value`. */
+static void add_prtg_channel(
     json_t *result, const char *name, const char *unit, const char *lookup, json_t *value)
 {
-    json_t *channel = json_pack("{s:s,s:o,s:s}", "channel", name, "value", value, "unit", unit);
+    json_t *channel = json_pack(
+        "{s:s,s:o,s:s,s:s*}", "channel", name, "value", value, "unit", unit, "valuelookup", lookup);
 
-    if (lookup != NULL) {
-        json_object_set_new(channel, "valuelookup", json_string(lookup));
-    }
     if (json_is_real(value)) {
         json_object_set_new(channel, "float", json_integer(1));
     }
     json_array_append_new(result, channel);
 }
 
-static int node_value(const json_t *node)
+static int get_prtg_node_state(const json_t *node)
 {
     static const char *const states[] = {"Unknown",  "Standby",     "Active",
                                          "Degraded", "FailingOver", "FailingBack"};
     int i;
 
-    for (i = 5; i > 0 && strcmp(states[i], text_of(node, "state")) != 0; i--) {
+    for (i = 5; i > 0 && strcmp(states[i], get_json_string_or_empty(node, "state")) != 0; i--) {
     }
     return i;
 }
 
-static void add_group(json_t *result, const json_t *group, const struct verdict *verdict)
+static void add_group_prtg_channels(
+    json_t *result, const json_t *group, const struct verdict *verdict)
 {
     const json_t *item;
     int failed = 0;
     size_t i;
 
-    add_channel(result, "State", "Custom", STATE_LOOKUP, json_integer((int)verdict->level));
+    add_prtg_channel(result, "State", "Custom", STATE_LOOKUP, json_integer((int)verdict->level));
     json_array_foreach(json_object_get(group, "nodes"), i, item)
     {
-        add_channel(
-            result, text_of(item, "name"), "Custom", NODE_LOOKUP, json_integer(node_value(item)));
+        add_prtg_channel(
+            result, get_json_string_or_empty(item, "name"), "Custom", NODE_LOOKUP,
+            json_integer(get_prtg_node_state(item)));
     }
     json_array_foreach(json_object_get(json_object_get(group, "readiness"), "checks"), i, item)
     {
-        failed += strcmp(text_of(item, "outcome"), "fail") == 0;
+        failed += json_member_equals(item, "outcome", "fail");
     }
-    add_channel(result, "Checks that fail", "Count", NULL, json_integer(failed));
-    add_channel(
+    add_prtg_channel(result, "Checks that fail", "Count", NULL, json_integer(failed));
+    add_prtg_channel(
         result, "Unplanned moves", "Count", NULL,
-        json_integer(number_of(json_object_get(group, "moves"), "count")));
-    add_channel(result, "Epoch", "Count", NULL, json_integer(number_of(group, "epoch")));
-    json_array_foreach(json_object_get(owner_of(group), "probes"), i, item)
+        json_integer(get_integer(json_object_get(group, "moves"), "count")));
+    add_prtg_channel(result, "Epoch", "Count", NULL, json_integer(get_integer(group, "epoch")));
+    json_array_foreach(json_object_get(find_active_node(group), "probes"), i, item)
     {
-        if (has_latency(item)) {
+        if (has_probe_latency(item)) {
             char name[80];
 
-            snprintf(name, sizeof name, "Probe %.64s", text_of(item, "name"));
-            add_channel(
+            snprintf(name, sizeof name, "Probe %.64s", get_json_string_or_empty(item, "name"));
+            add_prtg_channel(
                 result, name, "TimeResponse", NULL,
-                json_real((double)number_of(item, "latency_us") / 1000));
+                json_real((double)get_integer(item, "latency_us") / 1000));
         }
     }
-    add_channel(
-        result, "Servers in maintenance", "Count", NULL, json_integer(count_in_maintenance(group)));
+    add_prtg_channel(
+        result, "Servers in maintenance", "Count", NULL,
+        json_integer(count_nodes_in_maintenance(group)));
 }
 
-static void put_json(FILE *out, json_t *object)
+static void write_json_line(FILE *out, json_t *object)
 {
     if (object == NULL || json_dumpf(object, out, JSON_COMPACT | JSON_REAL_PRECISION(6)) != 0) {
         fputs("{}", out);
@@ -225,43 +224,44 @@ static void put_json(FILE *out, json_t *object)
     json_decref(object);
 }
 
-/* What Nagios is told, as the sensor's message. */
-static json_t *summary_json(const json_t *groups, const struct verdict *verdict, size_t count)
+/* Returns the Nagios summary line as a JSON string, for the PRTG sensor's message. */
+static json_t *summary_to_json(const json_t *groups, const struct verdict *verdict, size_t count)
 {
     char *text;
     size_t len;
     FILE *out = open_memstream(&text, &len);
     json_t *string;
 
-    put_summary(out, groups, verdict, count);
+    write_headlines_worst_first(out, groups, verdict, count);
     fclose(out);
     string = json_string(text);
     free(text);
     return string;
 }
 
-static void put_prtg(FILE *out, const json_t *groups, const struct verdict *verdict, size_t count)
+static void write_prtg_output(
+    FILE *out, const json_t *groups, const struct verdict *verdict, size_t count)
 {
     json_t *result = json_array();
     size_t i;
 
     if (count == 1) {
-        add_group(result, json_array_get(groups, 0), verdict);
+        add_group_prtg_channels(result, json_array_get(groups, 0), verdict);
     }
     for (i = 0; i < count && count > 1; i++) {
-        add_channel(
-            result, text_of(json_array_get(groups, i), "name"), "Custom", STATE_LOOKUP,
-            json_integer((int)verdict[i].level));
+        add_prtg_channel(
+            result, get_json_string_or_empty(json_array_get(groups, i), "name"), "Custom",
+            STATE_LOOKUP, json_integer((int)verdict[i].level));
     }
-    put_json(
+    write_json_line(
         out, json_pack(
                  "{s:{s:o,s:o}}", "prtg", "result", result, "text",
-                 summary_json(groups, verdict, count)));
+                 summary_to_json(groups, verdict, count)));
 }
 
-/* ---- JSON, and the calls --------------------------------------------------------------------- */
+/* ---- JSON, and public functions -------------------------------------------------------------- */
 
-static void put_plain_json(
+static void write_json_output(
     FILE *out, const json_t *groups, const struct verdict *verdict, size_t count,
     enum verdict_level level)
 {
@@ -270,22 +270,22 @@ static void put_plain_json(
 
     for (i = 0; i < count; i++) {
         const json_t *group = json_array_get(groups, i);
-        char *text = verdict_headline(group, &verdict[i], false);
+        char *text = verdict_format_headline(group, &verdict[i], false);
 
         json_array_append_new(
             list, json_pack(
-                      "{s:s,s:s,s:s,s:s,s:o}", "name", text_of(group, "name"), "level",
-                      level_names[verdict[i].level], "text", text, "advice", verdict[i].advice,
-                      "maintenance", in_maintenance(group)));
+                      "{s:s,s:s,s:s,s:s,s:o}", "name", get_json_string_or_empty(group, "name"),
+                      "level", level_names[verdict[i].level], "text", text, "advice",
+                      verdict[i].advice, "maintenance", list_nodes_in_maintenance(group)));
         free(text);
     }
-    put_json(
+    write_json_line(
         out, json_pack(
                  "{s:s,s:o,s:o}", "level", level_names[level], "text",
-                 summary_json(groups, verdict, count), "groups", list));
+                 summary_to_json(groups, verdict, count), "groups", list));
 }
 
-bool verdict_format_of(const char *name, enum verdict_format *format)
+bool verdict_parse_output_format(const char *name, enum verdict_format *format)
 {
     static const char *const names[] = {"nagios", "prtg", "json"};
     int i;
@@ -299,7 +299,8 @@ bool verdict_format_of(const char *name, enum verdict_format *format)
     return false;
 }
 
-char *verdict_text(const json_t *groups, enum verdict_format format, enum verdict_level *level)
+char *verdict_format_monitoring_output(
+    const json_t *groups, enum verdict_format format, enum verdict_level *level)
 {
     size_t count = json_array_size(groups), i;
     struct verdict *verdict = calloc(count + 1, sizeof verdict[0]);
@@ -309,24 +310,24 @@ char *verdict_text(const json_t *groups, enum verdict_format format, enum verdic
 
     *level = count == 0 ? VERDICT_UNKNOWN : VERDICT_OK;
     for (i = 0; i < count; i++) {
-        verdict_judge(json_array_get(groups, i), &verdict[i]);
-        if (weight(verdict[i].level) > weight(*level)) {
+        verdict_evaluate_group_status(json_array_get(groups, i), &verdict[i]);
+        if (get_severity_sort_rank(verdict[i].level) > get_severity_sort_rank(*level)) {
             *level = verdict[i].level;
         }
     }
     if (format == VERDICT_NAGIOS) {
-        put_nagios(out, groups, verdict, count, *level);
+        write_nagios_output(out, groups, verdict, count, *level);
     } else if (format == VERDICT_PRTG) {
-        put_prtg(out, groups, verdict, count);
+        write_prtg_output(out, groups, verdict, count);
     } else {
-        put_plain_json(out, groups, verdict, count, *level);
+        write_json_output(out, groups, verdict, count, *level);
     }
     free(verdict);
     fclose(out);
     return text;
 }
 
-char *verdict_none(enum verdict_level level, const char *why, enum verdict_format format)
+char *verdict_format_error(enum verdict_level level, const char *why, enum verdict_format format)
 {
     char *text;
     size_t len;
@@ -335,15 +336,15 @@ char *verdict_none(enum verdict_level level, const char *why, enum verdict_forma
 
     if (format == VERDICT_NAGIOS) {
         fprintf(out, "BATON %s - ", level_words[level]);
-        put_plain(out, why);
+        write_sanitized_line(out, why);
         fputc('\n', out);
     } else if (format == VERDICT_PRTG && level != VERDICT_UNKNOWN) {
-        add_channel(result, "State", "Custom", STATE_LOOKUP, json_integer((int)level));
-        put_json(out, json_pack("{s:{s:O,s:s}}", "prtg", "result", result, "text", why));
+        add_prtg_channel(result, "State", "Custom", STATE_LOOKUP, json_integer((int)level));
+        write_json_line(out, json_pack("{s:{s:O,s:s}}", "prtg", "result", result, "text", why));
     } else if (format == VERDICT_PRTG) {
-        put_json(out, json_pack("{s:{s:i,s:s}}", "prtg", "error", 1, "text", why));
+        write_json_line(out, json_pack("{s:{s:i,s:s}}", "prtg", "error", 1, "text", why));
     } else {
-        put_json(
+        write_json_line(
             out, json_pack("{s:s,s:s,s:[]}", "level", level_names[level], "text", why, "groups"));
     }
     json_decref(result);

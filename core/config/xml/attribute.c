@@ -11,18 +11,23 @@
 #define MEMORY_MAX ((int64_t)1 << 30)
 #define VALUE_MAX  4096
 
-void attribute_report_wrong(
+void attribute_report_invalid(
     const struct reader *r, const xmlNode *node, const char *name, const char *value,
-    const char *wants)
+    const char *expected)
 {
-    report_add(
+    report_add_error(
         r->report, BATON_INVALID, r->file, xml_line(node), "<%s>: %s=\"%.200s\" must be %s",
-        node->name, name, value, wants);
+        node->name, name, value, expected);
 }
 
-char *attribute_text(const struct reader *r, const xmlNode *node, const char *name)
+char *attribute_get_raw(const struct reader *r, const xmlNode *node, const char *name)
 {
-    char *value = xml_attribute(node, name);
+    return config_take_string_ownership(r->config, xml_attribute(node, name));
+}
+
+char *attribute_get_text(const struct reader *r, const xmlNode *node, const char *name)
+{
+    char *value = attribute_get_raw(r, node, name);
     size_t i;
 
     if (value == NULL) {
@@ -31,98 +36,93 @@ char *attribute_text(const struct reader *r, const xmlNode *node, const char *na
     for (i = 0; value[i] != '\0' && (unsigned char)value[i] >= ' '; i++) {
     }
     if (i == 0 || value[i] != '\0' || i > VALUE_MAX) {
-        report_add(
-            r->report, BATON_INVALID, r->file, xml_line(node), "<%s>: %s %s", node->name, name,
-            i == 0             ? "is empty: give a value, or leave it out"
-            : value[i] != '\0' ? "has a line break or a control character: remove it"
-                               : "is longer than 4096 characters: shorten it");
-        free(value);
+        report_add_error(
+            r->report, BATON_INVALID, r->file, xml_line(node), "<%s>: %s: %s", node->name, name,
+            i == 0             ? "the attribute is empty: give a value, or leave it out"
+            : value[i] != '\0' ? "the attribute has a line break or a control character: remove it"
+                               : "the attribute is longer than 4096 characters: shorten it");
         return NULL;
     }
     return value;
 }
 
-char *attribute_checked(
-    const struct reader *r, const xmlNode *node, const char *name, take_rule_fn *rule)
+char *attribute_get_validated_text(
+    const struct reader *r, const xmlNode *node, const char *name, value_validator_fn *rule)
 {
-    char *value = attribute_text(r, node, name);
-    const char *wants = "";
+    char *value = attribute_get_text(r, node, name);
+    const char *expected = "";
 
-    if (value != NULL && !rule(value, &wants)) {
-        attribute_report_wrong(r, node, name, value, wants);
-        free(value);
+    if (value != NULL && !rule(value, &expected)) {
+        attribute_report_invalid(r, node, name, value, expected);
         return NULL;
     }
     return value;
 }
 
-char *attribute_path(const struct reader *r, const xmlNode *node, const char *name)
+char *attribute_get_path(const struct reader *r, const xmlNode *node, const char *name)
 {
-    char *value = attribute_text(r, node, name), *path = NULL;
+    const char *value = attribute_get_text(r, node, name);
 
-    if (value != NULL) {
-        path = files_resolve(r->file, value);
-        free(value);
-    }
-    return path;
+    return value != NULL
+               ? config_take_string_ownership(r->config, files_resolve_path(r->file, value))
+               : NULL;
 }
 
-void attribute_replace(char **field, char *value)
+void attribute_assign_if_not_null(char **field, char *value)
 {
     if (value != NULL) {
-        free(*field);
         *field = value;
     }
 }
 
-void attribute_duration(const struct reader *r, const xmlNode *node, const char *name, int64_t *ms)
+void attribute_get_duration(
+    const struct reader *r, const xmlNode *node, const char *name, int64_t *ms)
 {
-    char *value = attribute_text(r, node, name);
-    const char *wants;
+    char *value = attribute_get_text(r, node, name);
+    const char *expected;
     int64_t read_ms;
 
-    if (value != NULL && value_duration(value, &read_ms, &wants)) {
+    if (value != NULL && value_parse_duration(value, &read_ms, &expected)) {
         *ms = read_ms;
     } else if (value != NULL) {
-        attribute_report_wrong(r, node, name, value, wants);
+        attribute_report_invalid(r, node, name, value, expected);
     }
-    free(value);
 }
 
-int64_t attribute_number(
+int64_t attribute_get_number(
     const struct reader *r, const xmlNode *node, const char *name, int64_t min, int64_t max,
     int64_t fallback)
 {
-    char *value = attribute_text(r, node, name), wants[80];
+    char *value = attribute_get_text(r, node, name), expected[80];
     int64_t number = fallback;
 
-    if (value != NULL && !value_number(value, min, max, &number)) {
-        snprintf(wants, sizeof wants, "a number from %lld to %lld", (long long)min, (long long)max);
-        attribute_report_wrong(r, node, name, value, wants);
+    if (value != NULL && !value_parse_number(value, min, max, &number)) {
+        snprintf(
+            expected, sizeof expected, "a number from %lld to %lld", (long long)min,
+            (long long)max);
+        attribute_report_invalid(r, node, name, value, expected);
         number = fallback;
     }
-    free(value);
     return number;
 }
 
-size_t attribute_memory(const struct reader *r, const xmlNode *node)
+size_t attribute_get_memory_limit(const struct reader *r, const xmlNode *node)
 {
-    char *value = attribute_text(r, node, "memory");
-    const char *wants;
+    char *value = attribute_get_text(r, node, "memory");
+    const char *expected;
     int64_t bytes = 0;
 
-    if (value != NULL && !value_size(value, &bytes, &wants)) {
-        attribute_report_wrong(r, node, "memory", value, wants);
+    if (value != NULL && !value_parse_size(value, &bytes, &expected)) {
+        attribute_report_invalid(r, node, "memory", value, expected);
         bytes = 0;
     } else if (value != NULL && (bytes < MEMORY_MIN || bytes > MEMORY_MAX)) {
-        attribute_report_wrong(r, node, "memory", value, "from 256K to 1G");
+        attribute_report_invalid(r, node, "memory", value, "from 256K to 1G");
         bytes = 0;
     }
-    free(value);
     return (size_t)bytes;
 }
 
-int attribute_word(const xmlNode *node, const char *name, const char *const *words, int count)
+int attribute_get_choice(const xmlNode *node, const char *name, const char *const *words, int count)
 {
     char *value = xml_attribute(node, name);
     int i, found = -1;
@@ -134,51 +134,38 @@ int attribute_word(const xmlNode *node, const char *name, const char *const *wor
     return found;
 }
 
-const xmlNode *attribute_next_element(const xmlNode *node)
-{
-    while (node != NULL && node->type != XML_ELEMENT_NODE) {
-        node = node->next;
-    }
-    return node;
-}
-
-bool attribute_element_is(const xmlNode *node, const char *name)
-{
-    return strcmp((const char *)node->name, name) == 0;
-}
-
-void *attribute_room(
+void *attribute_grow_array_by_one(
     const struct reader *r, const xmlNode *node, void *array, int count, int max, size_t size)
 {
     char *more;
 
     if (count == max) {
-        report_add(
-            r->report, BATON_LIMIT, r->file, xml_line(node), "more than %d <%s>: remove some", max,
-            node->name);
+        report_add_error(
+            r->report, BATON_LIMIT, r->file, xml_line(node),
+            "there are more than %d <%s> elements: remove some", max, node->name);
         return NULL;
     }
-    more = realloc(array, (size_t)(count + 1) * size);
+    more = config_realloc_owned_memory(r->config, array, (size_t)(count + 1) * size);
     memset(more + (size_t)count * size, 0, size);
     return more;
 }
 
-char *attribute_file(
-    const struct reader *r, const xmlNode *node, const char *name, enum files_rule rule)
+char *attribute_get_trusted_file_path(
+    const struct reader *r, const xmlNode *node, const char *name, enum trust_rule rule)
 {
-    char *path = attribute_path(r, node, name), what[80];
+    char *path = attribute_get_path(r, node, name), what[80];
 
     if (path != NULL) {
         snprintf(what, sizeof what, "<%s>: %s", node->name, name);
-        files_check(rule, what, path, r->file, xml_line(node), r->report);
+        files_check_permissions(rule, what, path, r->file, xml_line(node), r->report);
     }
     return path;
 }
 
-bool attribute_flag(const xmlNode *node, const char *name, bool fallback)
+bool attribute_get_flag(const xmlNode *node, const char *name, bool fallback)
 {
     static const char *const words[] = {"no", "yes"};
-    int word = attribute_word(node, name, words, 2);
+    int word = attribute_get_choice(node, name, words, 2);
 
     return word >= 0 ? word == 1 : fallback;
 }

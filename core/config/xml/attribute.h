@@ -1,52 +1,50 @@
-/* Private to core/config: one attribute, one element, taken out of the document. What can't be
- * taken is reported with its line, and the reading goes on, so that all errors are found. */
+/* Reads typed attributes from XML elements. Private to core/config. An invalid value is reported
+ * with its line, and reading continues, so that all errors are found. */
 #ifndef BATON_CONFIG_XML_ATTRIBUTE_H
 #define BATON_CONFIG_XML_ATTRIBUTE_H
 
 #include "config/read.h"
 
-struct reader {
-    const char *file;
-    struct config *config;
-    struct report *report;
-    bool peers; /* there is a <peers>: each node's own Baton acts there */
-};
+/* A validator from value.h. */
+typedef bool value_validator_fn(const char *text, const char **expected);
 
-typedef bool take_rule_fn(const char *text, const char **wants); /* as in value.h */
-
-/* Say that an attribute's value is none. */
-void attribute_report_wrong(
+/* Reports that an attribute has an invalid value; `expected` describes a valid one. */
+void attribute_report_invalid(
     const struct reader *r, const xmlNode *node, const char *name, const char *value,
-    const char *wants);
+    const char *expected);
 
-/* The value, owned by the caller; NULL where it isn't there (the schema tells) or bad. */
-char *attribute_text(const struct reader *r, const xmlNode *node, const char *name);
-char *attribute_checked(
-    const struct reader *r, const xmlNode *node, const char *name, take_rule_fn *rule);
-char *attribute_path(const struct reader *r, const xmlNode *node, const char *name);
-char *attribute_file(
-    const struct reader *r, const xmlNode *node, const char *name, enum files_rule rule);
+/* These five getters return an XML attribute's value, which the configuration owns, or NULL if it
+ * is missing or invalid; the first accepts any text. The schema check reports a missing one. */
+char *attribute_get_raw(const struct reader *r, const xmlNode *node, const char *name);
+char *attribute_get_text(const struct reader *r, const xmlNode *node, const char *name);
+char *attribute_get_validated_text(
+    const struct reader *r, const xmlNode *node, const char *name, value_validator_fn *rule);
+char *attribute_get_path(const struct reader *r, const xmlNode *node, const char *name);
+char *attribute_get_trusted_file_path(
+    const struct reader *r, const xmlNode *node, const char *name, enum trust_rule rule);
 
-/* Left as it is where the attribute isn't there, or bad. */
-void attribute_duration(const struct reader *r, const xmlNode *node, const char *name, int64_t *ms);
-int64_t attribute_number(
+/* Stores a duration attribute in `*ms`, unless the attribute is missing or invalid. */
+void attribute_get_duration(
+    const struct reader *r, const xmlNode *node, const char *name, int64_t *ms);
+int64_t attribute_get_number(
     const struct reader *r, const xmlNode *node, const char *name, int64_t min, int64_t max,
     int64_t fallback);
-size_t attribute_memory(const struct reader *r, const xmlNode *node); /* 0: the default */
+/* returns a size in bytes; 0: use the default */
+size_t attribute_get_memory_limit(const struct reader *r, const xmlNode *node);
 
-/* Index of the word, -1 where it isn't there; an unknown one is the schema's to tell. */
-int attribute_word(const xmlNode *node, const char *name, const char *const *words, int count);
-bool attribute_flag(const xmlNode *node, const char *name, bool fallback); /* yes or no */
+/* Returns the index of the attribute's value in `words`, or -1 if it is missing or unknown. The
+ * schema check reports unknown values. */
+int attribute_get_choice(
+    const xmlNode *node, const char *name, const char *const *words, int count);
+/* parses "yes" or "no" */
+bool attribute_get_flag(const xmlNode *node, const char *name, bool fallback);
 
-/* Replace a default, where the file says something: takes `value`. */
-void attribute_replace(char **field, char *value);
+/* Sets `*field` to `value`, unless `value` is NULL. */
+void attribute_assign_if_not_null(char **field, char *value);
 
-/* This node or the next one that is an element; NULL: no more. */
-const xmlNode *attribute_next_element(const xmlNode *node);
-bool attribute_element_is(const xmlNode *node, const char *name);
-
-/* Room for one more in an array, zeroed; NULL, reported, where it has `max` already. */
-void *attribute_room(
+/* Grows `array` by one zeroed entry and returns it. Reports an error and returns NULL if the array
+ * already has `max` entries. */
+void *attribute_grow_array_by_one(
     const struct reader *r, const xmlNode *node, void *array, int count, int max, size_t size);
 
 #endif

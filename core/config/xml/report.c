@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int rank_of(const struct report *report, const char *file)
+static int get_file_sort_rank(const struct report *report, const char *file)
 {
     int i;
 
@@ -18,7 +18,7 @@ static int rank_of(const struct report *report, const char *file)
     return report->count;
 }
 
-void report_add(
+void report_add_error(
     struct report *report, enum baton_err code, const char *file, int line, const char *format, ...)
 {
     struct report_item *item;
@@ -35,14 +35,14 @@ void report_add(
     len = vasprintf(&item->text, format, args);
     va_end(args);
     assert(len >= 0);
-    item->rank = rank_of(report, file);
+    item->rank = get_file_sort_rank(report, file);
     item->file = strdup(file);
     item->line = line;
     item->order = report->count++;
 }
 
-/* Those of one file together, the files in the order in which they were first named. */
-static int by_line(const void *a, const void *b)
+/* Orders errors by file, in the order of each file's first error, and then by line. */
+static int compare_by_location(const void *a, const void *b)
 {
     const struct report_item *x = a, *y = b;
 
@@ -52,24 +52,24 @@ static int by_line(const void *a, const void *b)
     return x->line != y->line ? (x->line > y->line) - (x->line < y->line) : x->order - y->order;
 }
 
-static int print_item(char *line, size_t size, const struct report_item *item)
+static int format_config_error(char *line, size_t size, const struct report_item *item)
 {
     return item->line > 0 ? snprintf(line, size, "%s:%d: %s", item->file, item->line, item->text)
                           : snprintf(line, size, "%s: %s", item->file, item->text);
 }
 
-enum baton_err report_end(struct report *report, struct baton_error *error)
+enum baton_err report_join_errors(struct report *report, struct baton_error *error)
 {
     char all[BATON_ERROR_TEXT_MAX] = "", line[BATON_ERROR_TEXT_MAX];
-    size_t at = 0, room = sizeof all - 24; /* for the last line */
+    size_t at = 0, room = sizeof all - 24; /* reserve space for the line "… and N more" */
     int i;
 
     if (report->code == BATON_OK) {
         return BATON_OK;
     }
-    qsort(report->item, (size_t)report->count, sizeof report->item[0], by_line);
+    qsort(report->item, (size_t)report->count, sizeof report->item[0], compare_by_location);
     for (i = 0; i < report->count; i++) {
-        int len = print_item(line, sizeof line, &report->item[i]);
+        int len = format_config_error(line, sizeof line, &report->item[i]);
 
         if (i > 0 && at + (size_t)len + 1 >= room) {
             break;

@@ -1,4 +1,4 @@
-/* The list of what is wrong with a configuration: all of it, each with its place. */
+/* Collects all errors in a configuration, each with its file and line. */
 #ifndef BATON_CONFIG_XML_REPORT_H
 #define BATON_CONFIG_XML_REPORT_H
 
@@ -6,29 +6,30 @@
 
 #include <stdbool.h>
 
-#define REPORT_MAX 20 /* more are counted, not kept */
+#define REPORT_MAX 20 /* further errors are counted, but not stored */
 
 struct report_item {
     char *file, *text;
-    int line, order, rank; /* see report_end */
+    int line, order, rank; /* sort keys of an error: its line, insertion order and file's rank */
 };
 
 struct report {
     struct report_item item[REPORT_MAX];
     int count, more;
-    enum baton_err code; /* of the first one */
-    bool acts;           /* whoever reads this acts by it: its files must be safe, see trust.h */
+    enum baton_err code; /* code of the first error */
+    /* the configuration is for a daemon: check parent directories too (trust.h) */
+    bool check_trust;
 };
 
-/* "file:line: text"; a line of 0 is left out. The text says what, and what to do. */
-void report_add(
+/* Adds an error, shown as "file:line: text"; a line of 0 is omitted. */
+void report_add_error(
     struct report *report, enum baton_err code, const char *file, int line, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
-/* All of them in the order of the lines, as many as an error can hold. BATON_OK if none. */
-enum baton_err report_end(struct report *report, struct baton_error *error);
+/* Joins as many errors as fit into `error`, sorted by location. Returns BATON_OK if none. */
+enum baton_err report_join_errors(struct report *report, struct baton_error *error);
 
-/* Free the items; report_end has been called or not. */
+/* Frees the errors, whether or not report_join_errors was called. */
 void report_fini(struct report *report);
 
 #endif

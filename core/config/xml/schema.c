@@ -14,22 +14,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The file itself, so that what is shipped for editors is what validates. */
+/* Embeds baton.rng, so that batond validates with the same schema that is installed for editors. */
 EMBED_TEXT(config_schema_text, BATON_SCHEMA);
 
-const char *config_schema(size_t *len)
+const char *config_get_schema_text(size_t *len)
 {
     *len = strlen(config_schema_text);
     return config_schema_text;
 }
 
-/* ---- What is allowed where ---- */
+/* ---- Collecting the attributes and elements that the schema allows ---- */
 
 #define ALLOWED_MAX 32
 
-struct allowed { /* one attribute or element that a schema element may hold */
-    char name[32];
-    const xmlNode *is; /* its <attribute> or <element> in the schema */
+struct allowed { /* an attribute or child element that the schema allows */
+    const char *name;
+    const xmlNode *schema_node; /* the <attribute> or <element> node in the schema */
     bool element, required, many;
 };
 
@@ -38,15 +38,10 @@ struct content {
     struct allowed item[ALLOWED_MAX];
 };
 
-static bool is_called(const xmlNode *node, const char *name)
-{
-    return node->type == XML_ELEMENT_NODE && strcmp((const char *)node->name, name) == 0;
-}
-
 #define ANY_NAME "*"
 
-/* The name of a node of the schema; ANY_NAME if it has <anyName> instead. */
-static const char *name_of(const xmlNode *node)
+/* Returns the name= of a schema node; ANY_NAME if the node uses <anyName> instead. */
+static const char *get_schema_node_name(const xmlNode *node)
 {
     const xmlAttr *name = xmlHasProp((xmlNode *)(uintptr_t)node, (const xmlChar *)"name");
 
@@ -57,62 +52,51 @@ static const char *name_of(const xmlNode *node)
     return (const char *)name->children->content;
 }
 
-static const xmlNode *definition(const xmlNode *ref)
+static const xmlNode *find_relaxng_define(const xmlNode *ref)
 {
-    const xmlNode *node = xmlDocGetRootElement(ref->doc)->children;
+    const xmlNode *root = xmlDocGetRootElement(ref->doc), *node = NULL;
 
-    while (node != NULL &&
-           !(is_called(node, "define") && strcmp(name_of(node), name_of(ref)) == 0)) {
-        node = node->next;
-    }
-    assert(node != NULL); /* the schema is ours */
+    do {
+        node = xml_next_child(root, node, "define");
+        assert(node != NULL); /* the built-in schema defines every reference */
+    } while (strcmp(get_schema_node_name(node), get_schema_node_name(ref)) != 0);
     return node;
 }
 
-static void collect(const xmlNode *pattern, bool required, bool many, struct content *content);
-
-static void collect_one(const xmlNode *node, bool required, bool many, struct content *content)
+static void add_allowed_xml_name(
+    const xmlNode *node, bool required, bool many, struct content *content)
 {
-    if (is_called(node, "element") || is_called(node, "attribute")) {
-        struct allowed *item;
-
-        for (int i = 0; i < content->count; i++) {
-            if (content->item[i].is == node) {
-                return; /* It is in several branches of a choice. */
-            }
+    for (int i = 0; i < content->count; i++) {
+        if (content->item[i].schema_node == node) {
+            return; /* already collected from another branch of a schema <choice> */
         }
-        item = &content->item[content->count++];
-        assert(content->count <= ALLOWED_MAX);
-        snprintf(item->name, sizeof item->name, "%s", name_of(node));
-        item->is = node;
-        item->element = is_called(node, "element");
-        item->required = required;
-        item->many = many;
-    } else if (is_called(node, "ref")) {
-        collect(definition(node), required, many, content);
-    } else if (is_called(node, "optional") || is_called(node, "choice")) {
-        collect(node, false, many, content);
-    } else if (is_called(node, "zeroOrMore")) {
-        collect(node, false, true, content);
-    } else if (is_called(node, "oneOrMore")) {
-        collect(node, required, true, content);
-    } else if (is_called(node, "interleave") || is_called(node, "group")) {
-        collect(node, required, many, content);
     }
+    assert(content->count < ALLOWED_MAX);
+    content->item[content->count++] = (struct allowed){
+        get_schema_node_name(node), node, xml_is_element(node, "element"), required, many};
 }
 
-static void collect(const xmlNode *pattern, bool required, bool many, struct content *content)
+static void collect_allowed_children(
+    const xmlNode *pattern, bool required, bool many, struct content *content)
 {
-    const xmlNode *node;
-
-    for (node = pattern->children; node != NULL; node = node->next) {
-        if (node->type == XML_ELEMENT_NODE) {
-            collect_one(node, required, many, content);
+    for (const xmlNode *node = pattern->children; node != NULL; node = node->next) {
+        if (xml_is_element(node, "element") || xml_is_element(node, "attribute")) {
+            add_allowed_xml_name(node, required, many, content);
+        } else if (xml_is_element(node, "ref")) {
+            collect_allowed_children(find_relaxng_define(node), required, many, content);
+        } else if (xml_is_element(node, "optional") || xml_is_element(node, "choice")) {
+            collect_allowed_children(node, false, many, content);
+        } else if (xml_is_element(node, "zeroOrMore")) {
+            collect_allowed_children(node, false, true, content);
+        } else if (xml_is_element(node, "oneOrMore")) {
+            collect_allowed_children(node, required, true, content);
+        } else if (xml_is_element(node, "interleave") || xml_is_element(node, "group")) {
+            collect_allowed_children(node, required, many, content);
         }
     }
 }
 
-static const struct allowed *schema_find(
+static const struct allowed *find_allowed_xml_name(
     const struct content *content, bool element, const xmlChar *name)
 {
     int i;
@@ -127,7 +111,8 @@ static const struct allowed *schema_find(
     return NULL;
 }
 
-static const char *list_of(const struct content *content, bool element, char *text, size_t size)
+static const char *format_allowed_names(
+    const struct content *content, bool element, char *text, size_t size)
 {
     size_t at = 0;
     int i;
@@ -143,15 +128,16 @@ static const char *list_of(const struct content *content, bool element, char *te
     return text;
 }
 
-/* ---- The walk ---- */
+/* ---- Comparing the document with the schema ---- */
 
 struct walk {
     const char *file;
     struct report *report;
 };
 
-/* The words that a <choice> of <value>s allows; 0 where it is no such choice. */
-static int words_of(
+/* Lists the values that an attribute's <choice> allows in `text`, and sets `found` if `value` is
+ * one of them. Returns their number; 0 if the attribute is not an enumeration. */
+static int list_allowed_values(
     const xmlNode *attribute, const char *value, bool *found, char *text, size_t size)
 {
     const xmlNode *node = attribute->children, *word;
@@ -159,11 +145,11 @@ static int words_of(
     int count = 0;
 
     *found = false;
-    while (node != NULL && !is_called(node, "choice")) {
-        node = is_called(node, "ref") ? definition(node)->children : node->next;
+    while (node != NULL && !xml_is_element(node, "choice")) {
+        node = xml_is_element(node, "ref") ? find_relaxng_define(node)->children : node->next;
     }
     for (word = node != NULL ? node->children : NULL; word != NULL; word = word->next) {
-        if (is_called(word, "value") && at < size) {
+        if (xml_is_element(word, "value") && at < size) {
             const char *allowed = (const char *)word->children->content;
 
             at += (size_t)snprintf(text + at, size - at, "%s%s", count > 0 ? ", " : "", allowed);
@@ -174,55 +160,57 @@ static int words_of(
     return count;
 }
 
-static void walk_attribute(
+static void check_attribute(
     const struct walk *w, const xmlNode *node, const xmlAttr *attr, const struct content *content)
 {
-    const struct allowed *allowed = schema_find(content, false, attr->name);
+    const struct allowed *allowed = find_allowed_xml_name(content, false, attr->name);
     char text[512], *value;
     bool found;
 
     if (allowed == NULL || attr->ns != NULL) {
-        report_add(
+        report_add_error(
             w->report, BATON_INVALID, w->file, xml_line(node),
             "unknown attribute \"%s\" of <%s>; it may have: %s", attr->name, node->name,
-            list_of(content, false, text, sizeof text));
+            format_allowed_names(content, false, text, sizeof text));
         return;
     }
     value = xml_attribute(node, (const char *)attr->name);
-    if (value != NULL && words_of(allowed->is, value, &found, text, sizeof text) > 0 && !found) {
-        report_add(
+    if (value != NULL &&
+        list_allowed_values(allowed->schema_node, value, &found, text, sizeof text) > 0 && !found) {
+        report_add_error(
             w->report, BATON_INVALID, w->file, xml_line(node),
             "<%s>: %s=\"%s\" isn't known; it may be: %s", node->name, attr->name, value, text);
     }
     free(value);
 }
 
-static void walk_element(const struct walk *w, const xmlNode *node, const xmlNode *is, int depth);
+static void check_element(
+    const struct walk *w, const xmlNode *node, const xmlNode *schema_node, int depth);
 
-static void walk_child(
+static void check_child_element(
     const struct walk *w, const xmlNode *node, const xmlNode *child, const struct content *content,
     bool seen[ALLOWED_MAX], int depth)
 {
-    const struct allowed *allowed = schema_find(content, true, child->name);
+    const struct allowed *allowed = find_allowed_xml_name(content, true, child->name);
     char text[512];
 
     if (allowed == NULL || child->ns != NULL) {
-        report_add(
+        report_add_error(
             w->report, BATON_INVALID, w->file, xml_line(child),
             "unknown element <%s> in <%s>; allowed there: %s", child->name, node->name,
-            list_of(content, true, text, sizeof text));
+            format_allowed_names(content, true, text, sizeof text));
         return;
     }
     if (seen[allowed - content->item] && !allowed->many) {
-        report_add(
+        report_add_error(
             w->report, BATON_INVALID, w->file, xml_line(child),
-            "<%s> is there twice in <%s>: keep one", child->name, node->name);
+            "<%s> appears twice in <%s>: keep one", child->name, node->name);
     }
     seen[allowed - content->item] = true;
-    walk_element(w, child, allowed->is, depth + 1);
+    check_element(w, child, allowed->schema_node, depth + 1);
 }
 
-static void walk_missing(
+static void check_required_xml_names(
     const struct walk *w, const xmlNode *node, const struct content *content,
     const bool seen[ALLOWED_MAX])
 {
@@ -235,19 +223,19 @@ static void walk_missing(
             continue;
         }
         if (item->element) {
-            report_add(
+            report_add_error(
                 w->report, BATON_INVALID, w->file, xml_line(node), "<%s> needs a <%s>: add it",
                 node->name, item->name);
         } else if (xmlHasProp((xmlNode *)(uintptr_t)node, (const xmlChar *)item->name) == NULL) {
-            report_add(
+            report_add_error(
                 w->report, BATON_INVALID, w->file, xml_line(node),
                 "<%s> needs the attribute \"%s\": add it", node->name, item->name);
         }
     }
 }
 
-/* libxml2 knows the line where a text ends. */
-static void walk_text(const struct walk *w, const xmlNode *node, const xmlNode *text)
+/* Reports text between XML elements. libxml2 gives its last line, so newlines are subtracted. */
+static void report_stray_text(const struct walk *w, const xmlNode *node, const xmlNode *text)
 {
     const char *content = text->content != NULL ? (const char *)text->content : "", *at;
     int line = xml_line(text);
@@ -256,91 +244,92 @@ static void walk_text(const struct walk *w, const xmlNode *node, const xmlNode *
     for (at = content; *at != '\0'; at++) {
         line -= *at == '\n';
     }
-    report_add(
+    report_add_error(
         w->report, BATON_INVALID, w->file, line,
         "there is text in <%s>, \"%.*s\": remove it, or make it a comment", node->name,
         (int)(strcspn(content, "\n") < 40 ? strcspn(content, "\n") : 40), content);
 }
 
-static void walk_element(const struct walk *w, const xmlNode *node, const xmlNode *is, int depth)
+static void check_element(
+    const struct walk *w, const xmlNode *node, const xmlNode *schema_node, int depth)
 {
     struct content content = {0};
     bool seen[ALLOWED_MAX] = {false};
     const xmlAttr *attr;
     const xmlNode *child;
 
-    assert(depth < 8); /* the schema is no deeper */
-    collect(is, true, false, &content);
+    assert(depth < 8); /* the schema limits the nesting depth */
+    collect_allowed_children(schema_node, true, false, &content);
     for (attr = node->properties; attr != NULL; attr = attr->next) {
-        walk_attribute(w, node, attr, &content);
+        check_attribute(w, node, attr, &content);
     }
     for (child = node->children; child != NULL; child = child->next) {
         if (child->type == XML_ELEMENT_NODE) {
-            walk_child(w, node, child, &content, seen, depth);
+            check_child_element(w, node, child, &content, seen, depth);
         } else if (
             child->type != XML_COMMENT_NODE && child->type != XML_PI_NODE &&
             !xmlIsBlankNode(child)) {
-            walk_text(w, node, child);
+            report_stray_text(w, node, child);
         }
     }
-    walk_missing(w, node, &content, seen);
+    check_required_xml_names(w, node, &content, seen);
 }
 
-void schema_explain(const xmlDoc *doc, const char *file, struct report *report)
+void schema_check_with_clear_messages(const xmlDoc *doc, const char *file, struct report *report)
 {
     const struct walk walk = {file, report};
     const xmlNode *root = xmlDocGetRootElement((xmlDoc *)(uintptr_t)doc), *start;
     struct content content = {0};
     size_t len;
-    const char *text = config_schema(&len);
+    const char *text = config_get_schema_text(&len);
     xmlDoc *schema = xmlReadMemory(text, (int)len, NULL, NULL, XML_PARSE_NONET);
 
-    start = xmlDocGetRootElement(schema)->children;
-    while (!is_called(start, "start")) {
-        start = start->next;
-    }
-    collect(start, true, false, &content);
-    if (schema_find(&content, true, root->name) == NULL || root->ns != NULL) {
-        report_add(
+    start = xml_next_child(xmlDocGetRootElement(schema), NULL, "start");
+    collect_allowed_children(start, true, false, &content);
+    if (find_allowed_xml_name(&content, true, root->name) == NULL || root->ns != NULL) {
+        report_add_error(
             report, BATON_INVALID, file, xml_line(root),
             "the outermost element is <%s>%s, not <baton>: is this Baton's configuration?",
             root->name, root->ns != NULL ? " of a namespace" : "");
     } else {
-        walk_element(&walk, root, schema_find(&content, true, root->name)->is, 0);
+        check_element(
+            &walk, root, find_allowed_xml_name(&content, true, root->name)->schema_node, 0);
     }
     xmlFreeDoc(schema);
 }
 
-/* ---- The validator ---- */
+/* ---- Validation by libxml2 ---- */
 
-static void on_invalid(void *arg, xmlErrorPtr found)
+static void on_validation_error(void *arg, xmlErrorPtr found)
 {
     const struct walk *w = arg;
     size_t len = found->message != NULL ? strcspn(found->message, "\n") : 0;
 
-    report_add(
-        w->report, BATON_INVALID, w->file, found->line, "not valid by the schema: %.*s", (int)len,
-        found->message);
+    report_add_error(
+        w->report, BATON_INVALID, w->file, found->line, "not valid according to the schema: %.*s",
+        (int)len, found->message);
 }
 
-void schema_validate(xmlDoc *doc, const char *file, struct report *report)
+void schema_validate_with_libxml2(xmlDoc *doc, const char *file, struct report *report)
 {
     struct walk walk = {file, report};
     size_t len;
-    const char *text = config_schema(&len);
+    const char *text = config_get_schema_text(&len);
     xmlRelaxNGParserCtxt *parser;
     xmlRelaxNG *schema;
     xmlRelaxNGValidCtxt *valid;
 
     if (report->code != BATON_OK) {
-        return; /* it was explained in better words */
+        return; /* an earlier check has already reported a clearer error */
     }
     parser = xmlRelaxNGNewMemParserCtxt(text, (int)len);
     schema = xmlRelaxNGParse(parser);
     valid = xmlRelaxNGNewValidCtxt(schema);
-    xmlRelaxNGSetValidStructuredErrors(valid, on_invalid, &walk);
+    xmlRelaxNGSetValidStructuredErrors(valid, on_validation_error, &walk);
     if (xmlRelaxNGValidateDoc(valid, doc) != 0 && report->code == BATON_OK) {
-        report_add(report, BATON_INVALID, file, 0, "is not valid by the schema (baton.rng)");
+        report_add_error(
+            report, BATON_INVALID, file, 0,
+            "the file is not valid according to the schema (baton.rng)");
     }
     xmlRelaxNGFreeValidCtxt(valid);
     xmlRelaxNGFree(schema);

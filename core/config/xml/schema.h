@@ -1,6 +1,7 @@
-/* The schema's word on a document. libxml2's RELAX NG validator decides; but its messages
- * ("Element group failed to validate content") help nobody, so a walk over document and
- * schema side by side says what is wrong first. */
+/* Validates a document against the RELAX NG schema. libxml2's validator is authoritative, but its
+ * messages ("Element group failed to validate content") are unhelpful, so
+ * schema_check_with_clear_messages first compares the document with the schema and reports clearer
+ * errors. */
 #ifndef BATON_CONFIG_XML_SCHEMA_H
 #define BATON_CONFIG_XML_SCHEMA_H
 
@@ -8,11 +9,11 @@
 
 #include <libxml/tree.h>
 
-/* Unknown, missing, doubled elements and attributes, and words that aren't among those
- * allowed, each with what is allowed there. */
-void schema_explain(const xmlDoc *doc, const char *file, struct report *report);
+/* Reports unknown, missing and duplicate elements and attributes, and invalid enumeration values,
+ * each with the allowed alternatives. */
+void schema_check_with_clear_messages(const xmlDoc *doc, const char *file, struct report *report);
 
-/* The validator. Speaks only where `report` is still empty. */
-void schema_validate(xmlDoc *doc, const char *file, struct report *report);
+/* Runs libxml2's validator, unless `report` already has an error. */
+void schema_validate_with_libxml2(xmlDoc *doc, const char *file, struct report *report);
 
 #endif

@@ -14,13 +14,14 @@
 #define UPPER   "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS  "0123456789"
 
-/* Digits, then a unit of the list; their product without overflow. */
+/* A unit suffix of a number, such as "s" or "K", and its multiplier. */
 struct unit {
     const char *name;
     int64_t factor;
 };
 
-static bool scaled(const char *text, const struct unit *unit, int count, int64_t *product)
+static bool parse_number_with_unit(
+    const char *text, const struct unit *unit, int count, int64_t *product)
 {
     char *end;
     long long number;
@@ -39,72 +40,73 @@ static bool scaled(const char *text, const struct unit *unit, int count, int64_t
     return false;
 }
 
-bool value_duration(const char *text, int64_t *ms, const char **wants)
+bool value_parse_duration(const char *text, int64_t *ms, const char **expected)
 {
     static const struct unit units[] = {
         {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
 
-    *wants = "a number with ms, s, m, h or d, like 600ms, 10s or 7d";
-    return scaled(text, units, 5, ms) && *ms > 0 && *ms <= INT64_C(3650) * 86400000;
+    *expected = "a number with ms, s, m, h or d, like 600ms, 10s or 7d";
+    return parse_number_with_unit(text, units, 5, ms) && *ms > 0 && *ms <= INT64_C(3650) * 86400000;
 }
 
-bool value_size(const char *text, int64_t *bytes, const char **wants)
+bool value_parse_size(const char *text, int64_t *bytes, const char **expected)
 {
     static const struct unit units[] = {{"", 1}, {"K", 1 << 10}, {"M", 1 << 20}, {"G", 1 << 30}};
 
-    *wants = "a number of bytes, or with K, M or G, like 4M";
-    return scaled(text, units, 4, bytes);
+    *expected = "a number of bytes, or with K, M or G, like 4M";
+    return parse_number_with_unit(text, units, 4, bytes);
 }
 
-bool value_number(const char *text, int64_t min, int64_t max, int64_t *number)
+bool value_parse_number(const char *text, int64_t min, int64_t max, int64_t *number)
 {
     static const struct unit one = {"", 1};
 
-    return scaled(text, &one, 1, number) && *number >= min && *number <= max;
+    return parse_number_with_unit(text, &one, 1, number) && *number >= min && *number <= max;
 }
 
-static bool made_of(const char *text, const char *first, const char *rest, size_t max)
+static bool matches_charset(const char *text, const char *first, const char *rest, size_t max)
 {
     size_t len = strlen(text);
 
     return len > 0 && len <= max && strchr(first, text[0]) != NULL && strspn(text, rest) == len;
 }
 
-bool value_name(const char *text, const char **wants)
+bool value_is_name(const char *text, const char **expected)
 {
-    *wants = "letters, digits, '.', '_' and '-', a letter or digit first, at most 63";
-    return made_of(text, LETTERS UPPER DIGITS, LETTERS UPPER DIGITS "._-", 63);
+    *expected =
+        "a name of at most 63 letters, digits, '.', '_' and '-', beginning with a letter or digit";
+    return matches_charset(text, LETTERS UPPER DIGITS, LETTERS UPPER DIGITS "._-", 63);
 }
 
-bool value_word(const char *text, const char **wants)
+bool value_is_identifier(const char *text, const char **expected)
 {
-    *wants = "letters, digits and '_', no digit first, at most 63";
-    return made_of(text, LETTERS UPPER "_", LETTERS UPPER DIGITS "_", 63);
+    *expected = "a name of at most 63 letters, digits and '_', not beginning with a digit";
+    return matches_charset(text, LETTERS UPPER "_", LETTERS UPPER DIGITS "_", 63);
 }
 
-bool value_user(const char *text, const char **wants)
+bool value_is_user_name(const char *text, const char **expected)
 {
-    *wants = "a user name: letters, digits, '.', '_' and '-', a letter or '_' first";
-    return made_of(text, LETTERS UPPER "_", LETTERS UPPER DIGITS "._-", 32);
+    *expected = "a user name of letters, digits, '.', '_' and '-', beginning with a letter or '_'";
+    return matches_charset(text, LETTERS UPPER "_", LETTERS UPPER DIGITS "._-", 32);
 }
 
-bool value_host(const char *text, const char **wants)
+bool value_is_host_name_or_ip(const char *text, const char **expected)
 {
-    *wants = "a host name or an address";
-    return value_address(text, &(const char *){NULL}) ||
-           made_of(text, LETTERS UPPER DIGITS, LETTERS UPPER DIGITS "._-", 253);
+    *expected = "a host name or an address";
+    return value_is_unicast_ip_address(text, &(const char *){NULL}) ||
+           matches_charset(text, LETTERS UPPER DIGITS, LETTERS UPPER DIGITS "._-", 253);
 }
 
-bool value_interface(const char *text, const char **wants)
+bool value_is_interface_name(const char *text, const char **expected)
 {
     size_t len = strlen(text);
 
-    *wants = "the name of a network interface, like eth0, at most 15 characters";
+    *expected = "the name of a network interface, like eth0, at most 15 characters";
     return len > 0 && len < IFNAMSIZ && text[0] != '-' && strcspn(text, "/: \t\n") == len &&
            strcmp(text, ".") != 0 && strcmp(text, "..") != 0;
 }
 
-/* Family and bytes of an address with or without a prefix length; -1: no prefix. */
+/* Parses an IP address with an optional prefix length; `*prefix` is -1 if there is none. */
 static bool parse_address(const char *text, int *family, unsigned char bytes[16], int *prefix)
 {
     char host[INET6_ADDRSTRLEN];
@@ -122,7 +124,7 @@ static bool parse_address(const char *text, int *family, unsigned char bytes[16]
         return false;
     }
     if (text[len] == '/') {
-        if (!value_number(text + len + 1, 1, *family == AF_INET ? 32 : 128, &number)) {
+        if (!value_parse_number(text + len + 1, 1, *family == AF_INET ? 32 : 128, &number)) {
             return false;
         }
         *prefix = (int)number;
@@ -130,8 +132,8 @@ static bool parse_address(const char *text, int *family, unsigned char bytes[16]
     return true;
 }
 
-/* An address that a host can have. */
-static bool is_host(int family, const unsigned char bytes[16])
+/* Returns true if the address can belong to a host: it is not zero, multicast or reserved. */
+static bool is_usable_unicast_address(int family, const unsigned char bytes[16])
 {
     static const unsigned char zero[16];
 
@@ -141,29 +143,30 @@ static bool is_host(int family, const unsigned char bytes[16])
     return memcmp(bytes, zero, 16) != 0 && bytes[0] != 0xff;
 }
 
-bool value_address(const char *text, const char **wants)
+bool value_is_unicast_ip_address(const char *text, const char **expected)
 {
     unsigned char bytes[16];
     int family, prefix;
 
-    *wants = "an IPv4 or IPv6 address of a host, like 10.9.0.1 or fd00::1";
-    return parse_address(text, &family, bytes, &prefix) && prefix < 0 && is_host(family, bytes);
+    *expected = "an IPv4 or IPv6 address of a host, like 10.9.0.1 or fd00::1";
+    return parse_address(text, &family, bytes, &prefix) && prefix < 0 &&
+           is_usable_unicast_address(family, bytes);
 }
 
-bool value_listen(const char *text, const char **wants)
+bool value_is_listen_address(const char *text, const char **expected)
 {
     static const unsigned char all[16];
     unsigned char bytes[16];
     int family, prefix;
 
-    *wants = "an IPv4 or IPv6 address of this host, or 0.0.0.0 or :: for all that it has";
+    *expected = "an IPv4 or IPv6 address of this host, or 0.0.0.0 or :: for all its addresses";
     return parse_address(text, &family, bytes, &prefix) && prefix < 0 &&
-           (is_host(family, bytes) || memcmp(bytes, all, 16) == 0);
+           (is_usable_unicast_address(family, bytes) || memcmp(bytes, all, 16) == 0);
 }
 
-/* A network's first address is its own (IPv6: its routers', RFC 4291, 2.6.1), and IPv4's last is
- * for broadcast. A network of two has neither (RFC 3021, RFC 6164). */
-static bool is_network(int family, const unsigned char bytes[16], int prefix)
+/* Returns true for a subnet's first address (IPv6: subnet-router anycast, RFC 4291, 2.6.1) and for
+ * IPv4's broadcast address. A subnet of two addresses has neither (RFC 3021, RFC 6164). */
+static bool is_network_or_broadcast(int family, const unsigned char bytes[16], int prefix)
 {
     int i, size = family == AF_INET ? 32 : 128, ones = 0;
 
@@ -173,20 +176,21 @@ static bool is_network(int family, const unsigned char bytes[16], int prefix)
     return size - prefix > 1 && (ones == 0 || (family == AF_INET && ones == size - prefix));
 }
 
-bool value_prefixed(const char *text, const char **wants)
+bool value_is_host_ip_with_prefix(const char *text, const char **expected)
 {
     unsigned char bytes[16];
     int family, prefix;
 
-    *wants = "an address with its prefix length, like 10.9.0.100/24 or fd00::100/64";
-    if (!parse_address(text, &family, bytes, &prefix) || prefix < 0 || !is_host(family, bytes)) {
+    *expected = "an address with its prefix length, like 10.9.0.100/24 or fd00::100/64";
+    if (!parse_address(text, &family, bytes, &prefix) || prefix < 0 ||
+        !is_usable_unicast_address(family, bytes)) {
         return false;
     }
-    *wants = "the address of a host: this one is the network or broadcast address";
-    return !is_network(family, bytes, prefix);
+    *expected = "the address of a host: this one is the network or broadcast address";
+    return !is_network_or_broadcast(family, bytes, prefix);
 }
 
-char *value_canonical(const char *text)
+char *value_canonicalise_cidr(const char *text)
 {
     unsigned char bytes[16];
     char host[INET6_ADDRSTRLEN];
@@ -195,11 +199,11 @@ char *value_canonical(const char *text)
     if (!parse_address(text, &family, bytes, &prefix)) {
         return strdup(text);
     }
-    return text_format("%s/%d", inet_ntop(family, bytes, host, sizeof host), prefix);
+    return text_format_alloc("%s/%d", inet_ntop(family, bytes, host, sizeof host), prefix);
 }
 
-/* An IPv4 address may be written as IPv6 (RFC 4291, 2.5.5.2): ::ffff:10.9.0.1. */
-static bool parse_unmapped(const char *text, int *family, unsigned char bytes[16])
+/* Parses an address, and converts an IPv4-mapped one such as ::ffff:10.9.0.1 to IPv4. */
+static bool parse_address_unmap_ipv4(const char *text, int *family, unsigned char bytes[16])
 {
     static const unsigned char mapped[12] = {[10] = 0xff, [11] = 0xff};
     int prefix;
@@ -215,31 +219,31 @@ static bool parse_unmapped(const char *text, int *family, unsigned char bytes[16
     return true;
 }
 
-bool value_same_address(const char *a, const char *b)
+bool value_is_same_address(const char *a, const char *b)
 {
     unsigned char x[16], y[16];
     int family_x, family_y;
 
-    return parse_unmapped(a, &family_x, x) && parse_unmapped(b, &family_y, y) &&
+    return parse_address_unmap_ipv4(a, &family_x, x) && parse_address_unmap_ipv4(b, &family_y, y) &&
            family_x == family_y && memcmp(x, y, 16) == 0;
 }
 
-bool value_on_loopback(const char *address)
+bool value_is_loopback_address(const char *address)
 {
     static const unsigned char one[16] = {[15] = 1};
     unsigned char bytes[16];
     int family;
 
-    return parse_unmapped(address, &family, bytes) &&
+    return parse_address_unmap_ipv4(address, &family, bytes) &&
            (family == AF_INET ? bytes[0] == 127 : memcmp(bytes, one, 16) == 0);
 }
 
-bool value_endpoint(const char *text, const char **wants)
+bool value_is_endpoint_url(const char *text, const char **expected)
 {
     xmlURI *uri = xmlParseURI(text);
     bool good;
 
-    *wants = "https://HOST:PORT, or http://HOST:PORT, and no more";
+    *expected = "https://HOST:PORT or http://HOST:PORT, without a path";
     good = uri != NULL && uri->scheme != NULL && uri->server != NULL && uri->server[0] != '\0' &&
            (strcmp(uri->scheme, "https") == 0 || strcmp(uri->scheme, "http") == 0) &&
            uri->port > 0 && uri->port < 65536 && uri->user == NULL && uri->query == NULL &&
@@ -248,7 +252,7 @@ bool value_endpoint(const char *text, const char **wants)
     return good;
 }
 
-bool value_is_loopback(const char *endpoint)
+bool value_is_loopback_url(const char *endpoint)
 {
     xmlURI *uri = xmlParseURI(endpoint);
     const char *host = uri != NULL && uri->server != NULL ? uri->server : "";
@@ -261,11 +265,12 @@ bool value_is_loopback(const char *endpoint)
     return is;
 }
 
-bool value_prefix(const char *text, const char **wants)
+bool value_is_etcd_key_prefix(const char *text, const char **expected)
 {
     size_t len = strlen(text);
 
-    *wants = "a path like /baton, without a slash at its end, of letters, digits, '.', '_' and '-'";
-    return text[0] == '/' && made_of(text, "/", LETTERS UPPER DIGITS "._-/", 200) &&
+    *expected =
+        "a path like /baton, without a slash at its end, of letters, digits, '.', '_' and '-'";
+    return text[0] == '/' && matches_charset(text, "/", LETTERS UPPER DIGITS "._-/", 200) &&
            text[len - 1] != '/' && strstr(text, "//") == NULL;
 }

@@ -1,36 +1,42 @@
-/* Values of attributes: durations, sizes, numbers, names, addresses. Each returns false
- * where the text is no such value, and says in `wants` what one looks like. */
+/* Parses and validates attribute values: durations, sizes, numbers, names and addresses. A function
+ * returns false for an invalid value, and sets `expected` to a description of a valid one. */
 #ifndef BATON_CONFIG_XML_VALUE_H
 #define BATON_CONFIG_XML_VALUE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-bool value_duration(const char *text, int64_t *ms, const char **wants);
-bool value_size(const char *text, int64_t *bytes, const char **wants);
-bool value_number(const char *text, int64_t min, int64_t max, int64_t *number);
+bool value_parse_duration(const char *text, int64_t *ms, const char **expected);
+bool value_parse_size(const char *text, int64_t *bytes, const char **expected);
+bool value_parse_number(const char *text, int64_t min, int64_t max, int64_t *number);
 
-bool value_name(const char *text, const char **wants); /* of groups, nodes, secrets */
-bool value_word(const char *text, const char **wants); /* of a policy's setting */
-bool value_user(const char *text, const char **wants); /* of ssh and hooks */
-bool value_host(const char *text, const char **wants); /* name or address; never an option */
-bool value_interface(const char *text, const char **wants);
-bool value_address(const char *text, const char **wants); /* IPv4 or IPv6 */
-bool value_listen(const char *text, const char **wants); /* an address, or all that this host has */
-bool value_prefixed(const char *text, const char **wants); /* an address with its prefix length */
-bool value_endpoint(const char *text, const char **wants); /* http(s)://HOST:PORT */
-bool value_prefix(const char *text, const char **wants);   /* of keys in a store */
+bool value_is_name(const char *text, const char **expected); /* name of a group, node or secret */
+bool value_is_identifier(const char *text, const char **expected); /* name of a policy setting */
+bool value_is_user_name(const char *text, const char **expected);  /* UNIX user name */
+/* Returns true for a host name or IP address that does not begin with '-'. */
+bool value_is_host_name_or_ip(const char *text, const char **expected);
+bool value_is_interface_name(const char *text, const char **expected);
+bool value_is_unicast_ip_address(
+    const char *text, const char **expected); /* IPv4 or IPv6 host address */
+bool value_is_listen_address(
+    const char *text, const char **expected); /* host address, 0.0.0.0 or :: */
+bool value_is_host_ip_with_prefix(
+    const char *text, const char **expected); /* host address with a prefix length */
+bool value_is_endpoint_url(
+    const char *text, const char **expected); /* URL of the form http(s)://HOST:PORT */
+bool value_is_etcd_key_prefix(
+    const char *text, const char **expected); /* prefix of etcd keys, such as /baton */
 
-/* Does an endpoint lead to this machine itself? */
-bool value_is_loopback(const char *endpoint);
+/* Returns true if the host of the URL `endpoint` is "localhost" or a loopback address. */
+bool value_is_loopback_url(const char *endpoint);
 
-/* The short spelling of an address that value_prefixed accepts (RFC 5952). The caller frees it. */
-char *value_canonical(const char *text);
+/* Returns the malloc'd canonical form (RFC 5952) of an address with a prefix length. */
+char *value_canonicalise_cidr(const char *text);
 
-/* Are two texts, with or without prefix length, the same address? */
-bool value_same_address(const char *a, const char *b);
+/* Returns true if two strings are the same IP address, ignoring any prefix length. */
+bool value_is_same_address(const char *a, const char *b);
 
-/* Is it one that only the machine itself reaches? With or without prefix length. */
-bool value_on_loopback(const char *address);
+/* Returns true for a loopback address, with or without a prefix length. */
+bool value_is_loopback_address(const char *address);
 
 #endif

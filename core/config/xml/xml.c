@@ -11,15 +11,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* What the parser's callbacks share; hangs on its `_private`. */
+/* State for the parser's callbacks, stored in the parser context's `_private`. */
 struct reading {
     const char *file;
     struct report *report;
-    bool reported; /* the first error says it; those that follow from it don't */
+    bool reported; /* an error was reported; follow-up errors are suppressed */
 };
 
-/* Stops before anything of a DOCTYPE is looked at. */
-static void on_doctype(
+/* Rejects a DOCTYPE, and stops the parser before any of its declarations are processed. */
+static void reject_doctype(
     void *arg, const xmlChar *name, const xmlChar *external_id, const xmlChar *system_id)
 {
     xmlParserCtxt *parser = arg;
@@ -29,7 +29,7 @@ static void on_doctype(
     (void)external_id;
     (void)system_id;
     if (!reading->reported) {
-        report_add(
+        report_add_error(
             reading->report, BATON_INVALID, reading->file, xmlSAX2GetLineNumber(parser),
             "a DOCTYPE isn't allowed (it could pull in other files): remove it");
     }
@@ -37,7 +37,7 @@ static void on_doctype(
     xmlStopParser(parser);
 }
 
-static const char *advice(int code)
+static const char *get_parse_error_advice(int code)
 {
     switch (code) {
     case XML_ERR_INVALID_CHAR:
@@ -59,7 +59,7 @@ static const char *advice(int code)
     }
 }
 
-static void on_error(void *arg, xmlErrorPtr found)
+static void on_parse_error(void *arg, xmlErrorPtr found)
 {
     xmlParserCtxt *parser = arg;
     struct reading *reading = parser->_private;
@@ -72,9 +72,9 @@ static void on_error(void *arg, xmlErrorPtr found)
     while (len > 0 && strchr("\n !", found->message[len - 1]) != NULL) {
         len--;
     }
-    report_add(
+    report_add_error(
         reading->report, BATON_INVALID, reading->file, found->line, "not well-formed XML: %.*s; %s",
-        (int)len, found->message, advice(found->code));
+        (int)len, found->message, get_parse_error_advice(found->code));
 }
 
 xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report *report)
@@ -84,14 +84,15 @@ xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report 
     xmlDoc *doc;
 
     parser->_private = &reading;
-    parser->sax->serror = on_error;
-    parser->sax->internalSubset = on_doctype;
-    xmlSetStructuredErrorFunc(parser, on_error); /* what decodes the text knows no parser */
+    parser->sax->serror = on_parse_error;
+    parser->sax->internalSubset = reject_doctype;
+    /* encoding errors are raised without a parser context */
+    xmlSetStructuredErrorFunc(parser, on_parse_error);
     doc = xmlCtxtReadMemory(
         parser, text, (int)len, NULL, NULL, XML_PARSE_NONET | XML_PARSE_BIG_LINES);
     xmlSetStructuredErrorFunc(NULL, NULL);
     if (doc == NULL && !reading.reported) {
-        report_add(report, BATON_INVALID, file, 0, "can't be read as XML");
+        report_add_error(report, BATON_INVALID, file, 0, "can't be read as XML");
     }
     if (reading.reported) {
         xmlFreeDoc(doc);
@@ -101,7 +102,7 @@ xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report 
     return doc;
 }
 
-static char *slurp(int fd, const char *file, size_t *len, struct report *report)
+static char *read_whole_file(int fd, const char *file, size_t *len, struct report *report)
 {
     char *text = malloc(XML_SIZE_MAX + 1);
     ssize_t got = 0;
@@ -111,12 +112,14 @@ static char *slurp(int fd, const char *file, size_t *len, struct report *report)
         *len += (size_t)got;
     }
     if (got < 0) {
-        report_add(report, BATON_IO, file, 0, "can't be read: %s", strerror(errno));
+        report_add_error(report, BATON_IO, file, 0, "can't be read: %s", strerror(errno));
     } else if (*len > XML_SIZE_MAX) {
-        report_add(
-            report, BATON_LIMIT, file, 0, "larger than 16 MiB: this is not a Baton configuration");
+        report_add_error(
+            report, BATON_LIMIT, file, 0,
+            "the file is larger than 16 MiB: this is not a Baton configuration");
     } else if (*len == 0) {
-        report_add(report, BATON_INVALID, file, 0, "is empty; is it still being written?");
+        report_add_error(
+            report, BATON_INVALID, file, 0, "the file is empty; is it still being written?");
     } else {
         return text;
     }
@@ -130,19 +133,20 @@ xmlDoc *xml_read(const char *file, struct report *report)
     struct stat st;
     char *text;
     size_t len;
-    int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us */
+    /* O_NONBLOCK: opening a FIFO must not block */
+    int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
     if (fd < 0) {
-        report_add(
+        report_add_error(
             report, errno == ENOENT ? BATON_NOT_FOUND : BATON_IO, file, 0,
-            "can't be opened: %s; check the name and who may read it", strerror(errno));
+            "can't be opened: %s; check the path and its permissions", strerror(errno));
         return NULL;
     }
     if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode)) {
-        report_add(
+        report_add_error(
             report, BATON_INVALID, file, 0, "is %s; name the XML file",
             S_ISDIR(st.st_mode) ? "a directory" : "not a regular file");
-    } else if ((text = slurp(fd, file, &len, report)) != NULL) {
+    } else if ((text = read_whole_file(fd, file, &len, report)) != NULL) {
         doc = xml_parse(text, len, file, report);
         free(text);
     }
@@ -162,6 +166,22 @@ char *xml_attribute(const xmlNode *node, const char *name)
 int xml_line(const xmlNode *node)
 {
     return (int)xmlGetLineNo((xmlNode *)(uintptr_t)node);
+}
+
+bool xml_is_element(const xmlNode *node, const char *name)
+{
+    return node->type == XML_ELEMENT_NODE && strcmp((const char *)node->name, name) == 0;
+}
+
+const xmlNode *xml_next_child(const xmlNode *parent, const xmlNode *previous, const char *name)
+{
+    const xmlNode *node = previous != NULL ? previous->next : parent->children;
+
+    while (node != NULL &&
+           !(name != NULL ? xml_is_element(node, name) : node->type == XML_ELEMENT_NODE)) {
+        node = node->next;
+    }
+    return node;
 }
 
 uint64_t xml_hash(uint64_t hash, const xmlNode *node)

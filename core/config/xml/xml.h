@@ -1,5 +1,4 @@
-/* Reading XML that is not trusted: no network, no DOCTYPE (so no entities, internal or
- * external, and no expansion), a bounded size. */
+/* Parses untrusted XML: no network access, no DOCTYPE or entities, and a size limit. */
 #ifndef BATON_CONFIG_XML_XML_H
 #define BATON_CONFIG_XML_XML_H
 
@@ -8,19 +7,24 @@
 #include <libxml/tree.h>
 #include <stdint.h>
 
-#define XML_SIZE_MAX ((size_t)16 << 20) /* some 40,000 groups */
+#define XML_SIZE_MAX ((size_t)16 << 20) /* enough for about 40,000 groups */
 
-/* The document of a file, freed with xmlFreeDoc; NULL with what is wrong in `report`. */
+/* Parses a file; free the result with xmlFreeDoc. On error, fills `report` and returns NULL. */
 xmlDoc *xml_read(const char *file, struct report *report);
-/* The same of a text; `file` names it in the report. */
+/* Like xml_read, but parses `text`; `file` is only used in error messages. */
 xmlDoc *xml_parse(const char *text, size_t len, const char *file, struct report *report);
 
-/* An attribute's value, freed with free(); NULL if it isn't there. */
+/* Returns the malloc'd value of an attribute, or NULL if the element does not have it. */
 char *xml_attribute(const xmlNode *node, const char *name);
 
 int xml_line(const xmlNode *node);
+bool xml_is_element(const xmlNode *node, const char *name);
 
-/* Goes on from `hash` with the text of an element and all that is in it. */
+/* Returns the child element of `parent` that follows `previous` (NULL: the first one), or NULL.
+ * Skips elements with another name, unless `name` is NULL. */
+const xmlNode *xml_next_child(const xmlNode *parent, const xmlNode *previous, const char *name);
+
+/* Continues `hash` over the serialised text of an element and its descendants. */
 uint64_t xml_hash(uint64_t hash, const xmlNode *node);
 
 #endif

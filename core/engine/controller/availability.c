@@ -1,5 +1,5 @@
-/* What people are told about the service: the events "down" and "up", the old and the new node of a
- * move, and the last failed start of each node. No decision depends on this file. */
+/* Tracks the service's availability for reports: the events "down" and "up", the old and the new
+ * node of a move, and the last failed start on each node. No decision depends on this file. */
 #include "base/date.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -8,8 +8,6 @@
 
 #include <stdio.h>
 #include <string.h>
-
-/* ---- Resources ---- */
 
 static int find_resource(const struct group *g, int node, enum group_resource_state state)
 {
@@ -21,7 +19,7 @@ static int find_resource(const struct group *g, int node, enum group_resource_st
     return -1;
 }
 
-int controller_unsettled_resource(const struct group *group, int node)
+int controller_failed_or_busy_resource(const struct group *group, int node)
 {
     int i = find_resource(group, node, GROUP_RESOURCE_FAILED);
 
@@ -33,45 +31,44 @@ const char *controller_resource_detail(const struct controller *controller, int 
 {
     const struct group_member *member;
 
-    if (controller_watches(controller, node)) {
+    if (controller_is_probing_node(controller, node)) {
         return controller->group->node[node].resource[resource].status.detail;
     }
-    member = lease_keeper_member(controller, node);
-    return member != NULL && resource == controller_unsettled_resource(controller->group, node)
+    member = lease_keeper_get_peer_state(controller, node);
+    return member != NULL && resource == controller_failed_or_busy_resource(controller->group, node)
                ? member->resource_detail
                : "";
 }
 
-const struct group_start_failure *controller_start_failure(
+const struct group_start_failure *controller_last_failed_start(
     const struct controller *controller, int node)
 {
     const struct group_start_failure *failure = &controller->availability.start_failure[node];
 
-    if (!controller_watches(controller, node)) {
-        const struct group_member *member = lease_keeper_member(controller, node);
+    if (!controller_is_probing_node(controller, node)) {
+        const struct group_member *member = lease_keeper_get_peer_state(controller, node);
 
         failure = member != NULL ? &member->start_failure : NULL;
     }
     return failure != NULL && failure->step[0] != '\0' ? failure : NULL;
 }
 
-/* ---- The events "down" and "up" ---- */
-
-int64_t controller_served_ms(const struct controller *controller)
+int64_t controller_last_served_ms(const struct controller *controller)
 {
     return controller->availability.served_ms;
 }
 
-/* A peer that is not the active node can't tell a planned move from a failure. */
-static bool may_be_planned(const struct controller *c)
+/* Returns true if a planned move may have caused the outage. A standby node must assume so. */
+static bool may_be_planned_outage(const struct controller *c)
 {
     enum group_move_kind kind = c->group->move.kind;
 
     return kind == GROUP_MOVE_FAILBACK || kind == GROUP_MOVE_MANUAL || kind == GROUP_MOVE_START ||
-           (!controller_watches_all(c) && !controller_watches(c, c->group->owner));
+           (!controller_is_probing_all_nodes(c) && !controller_is_probing_node(c, c->group->owner));
 }
 
-static void send_notice(struct controller *c, enum group_notice notice, int node, const char *text)
+static void send_availability_event(
+    struct controller *c, enum group_notice notice, int node, const char *text)
 {
     struct group_record record = {
         .kind = GROUP_REC_NOTICE,
@@ -80,34 +77,35 @@ static void send_notice(struct controller *c, enum group_notice notice, int node
         .move_kind = (int)c->group->move.kind};
 
     text_copy(record.text, sizeof record.text, text);
-    controller_tell(c, &record);
+    controller_log_and_dispatch_record(c, &record);
 }
 
-/* is_over of hooks/lib/common.sh knows this text. */
-static void report_stopped_instances(struct controller *c)
+/* Reports that a stray service instance has stopped. hooks/lib/common.sh matches this text. */
+static void report_stray_services_have_stopped(struct controller *c)
 {
     for (int i = 0; i < c->group->n_nodes; i++) {
         const struct group_node *n = &c->group->node[i];
         char text[GROUP_TEXT_MAX];
 
-        if (c->availability.unexpected[i] && group_is_clear(n) && n->running != GROUP_YES) {
+        if (c->availability.unexpected[i] && group_is_confirmed_stopped(n) &&
+            n->running != GROUP_YES) {
             snprintf(text, sizeof text, "%s: confirmed stopped", n->name);
-            send_notice(c, GROUP_NOTICE_UNEXPECTED, i, text);
+            send_availability_event(c, GROUP_NOTICE_UNEXPECTED, i, text);
             c->availability.unexpected[i] = false;
         }
     }
 }
 
-void availability_review(struct controller *c)
+void availability_report_up_or_down(struct controller *c)
 {
     struct availability *a = &c->availability;
     const struct group *g = c->group;
     struct controller_service service;
     char text[GROUP_TEXT_MAX], span[64];
 
-    report_stopped_instances(c);
-    controller_service(c, &service);
-    if (a->level == SERVICE_UP) { /* until this event */
+    report_stray_services_have_stopped(c);
+    controller_assess_service_health(c, &service);
+    if (a->level == SERVICE_UP) {
         a->served_ms = g->now_ms;
     }
     if (service.level < SERVICE_UNREACHABLE || a->level < SERVICE_UNREACHABLE) {
@@ -119,14 +117,14 @@ void availability_review(struct controller *c)
         snprintf(
             text, sizeof text, "clients are served by %s, after an outage of %s",
             group_node_name(g, service.node),
-            date_span(g->now_ms - a->served_ms, span, sizeof span));
-        send_notice(c, GROUP_NOTICE_UP, service.node, text);
+            date_format_duration(g->now_ms - a->served_ms, span, sizeof span));
+        send_availability_event(c, GROUP_NOTICE_UP, service.node, text);
     } else if (
         service.level >= SERVICE_UNREACHABLE && !a->down && g->phase == GROUP_RUNNING &&
         !g->shadow &&
-        (!may_be_planned(c) || g->now_ms - a->failed_ms >= CONTROLLER_PLANNED_OUTAGE_MS)) {
+        (!may_be_planned_outage(c) || g->now_ms - a->failed_ms >= CONTROLLER_PLANNED_OUTAGE_MS)) {
         a->down = true;
-        send_notice(c, GROUP_NOTICE_DOWN, a->server, service.why);
+        send_availability_event(c, GROUP_NOTICE_DOWN, a->server, service.why);
     }
     if (service.level == SERVICE_UP) {
         a->server = service.node;
@@ -134,9 +132,7 @@ void availability_review(struct controller *c)
     }
 }
 
-/* ---- Records ---- */
-
-void availability_record(struct controller *c, const struct group_record *record)
+void availability_track_journal_record(struct controller *c, const struct group_record *record)
 {
     struct availability *a = &c->availability;
     enum group_move_kind kind = (enum group_move_kind)record->move_kind;
@@ -148,12 +144,12 @@ void availability_record(struct controller *c, const struct group_record *record
     } else if (
         (record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_TRANSITION) &&
         record->node >= 0 && !c->group->shadow) {
-        group_memory_track_start(
+        group_memory_update_last_failed_start(
             &a->start_failure[record->node], record, c->world->ops->wall_ms(c->world));
     }
 }
 
-void availability_nodes(
+void availability_get_old_and_new_node(
     const struct controller *c, const struct group_record *record, int *old_node, int *new_node)
 {
     enum group_notice notice = record->notice;
@@ -170,18 +166,14 @@ void availability_nodes(
     }
 }
 
-void availability_start(struct controller *c, const struct group_memory *memory, int n_nodes)
+void availability_start_tracking(
+    struct controller *c, const struct group_memory *memory, int n_nodes)
 {
     size_t size = (size_t)n_nodes * sizeof memory->start_failure[0];
 
-    c->availability.start_failure = memcpy(memory_zeroed(1, size), memory->start_failure, size);
+    c->availability.start_failure = memcpy(memory_calloc(1, size), memory->start_failure, size);
     c->availability.level = SERVICE_IN_DOUBT;
     c->availability.server = memory->owner;
     c->availability.moved_from = GROUP_NOBODY;
     c->availability.served_ms = world_now_ms(c->world);
-}
-
-void availability_stop(struct controller *c)
-{
-    memory_free(c->availability.start_failure);
 }

@@ -1,4 +1,4 @@
-/* Life of a controller, commands, reload, and the one way of an event into the group. */
+/* Creates, reloads and frees a controller, and dispatches all events and commands to its group. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-static void arm_wake(struct controller *c);
+static void arm_wakeup_timer(struct controller *c);
 
-struct group_event controller_event(struct controller *c, enum group_event_kind kind)
+struct group_event controller_make_event(struct controller *c, enum group_event_kind kind)
 {
     struct group_event event;
 
@@ -20,35 +20,58 @@ struct group_event controller_event(struct controller *c, enum group_event_kind 
     return event;
 }
 
-/* What the log calls it; NULL: it has no line there. */
-static const char *log_name(const struct group_record *news)
+uint64_t controller_start_timer(
+    struct controller *c, int64_t delay_ms, world_done_fn *done, void *arg)
 {
-    return group_record_is_notice(news)    ? group_notice_name(news->notice)
-           : group_record_is_step(news)    ? "step"
-           : news->kind == GROUP_REC_GRANT ? "grant"
-           : news->kind == GROUP_REC_PROBE ? "probe"
-                                           : NULL;
+    struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = delay_ms};
+
+    return world_start_io_request(c->world, &wait, done, arg);
 }
 
-void controller_tell(struct controller *c, const struct group_record *news)
+void controller_cancel_request(struct controller *c, uint64_t *request)
 {
-    const char *name = log_name(news);
-    char text[CONTROLLER_WORDS_MAX];
+    if (*request != 0) {
+        world_cancel_io_request(c->world, *request);
+        *request = 0;
+    }
+}
+
+void controller_restart_timer(
+    struct controller *c, uint64_t *timer, int64_t delay_ms, world_done_fn *done)
+{
+    controller_cancel_request(c, timer);
+    *timer = controller_start_timer(c, delay_ms, done, c);
+}
+
+/* Returns the event name under which a journal record is logged, or NULL if it is not logged. */
+static const char *get_log_event_name_of_record(const struct group_record *record)
+{
+    return group_record_is_notice(record)        ? group_notice_name(record->notice)
+           : group_record_describes_step(record) ? "step"
+           : record->kind == GROUP_REC_GRANT     ? "grant"
+           : record->kind == GROUP_REC_PROBE     ? "probe"
+                                                 : NULL;
+}
+
+void controller_log_and_dispatch_record(struct controller *c, const struct group_record *record)
+{
+    const char *name = get_log_event_name_of_record(record);
+    char text[CONTROLLER_RECORD_TEXT_MAX];
 
     if (name != NULL) {
         controller_log(
-            c, controller_level(news), news->node, name, "%s",
-            controller_words(c->group, news, text));
+            c, controller_record_log_level(record), record->node, name, "%s",
+            controller_format_journal_record(c->group, record, text));
     }
-    if (c->news != NULL) {
-        c->news(c->news_arg, c, news);
+    if (c->on_record != NULL) {
+        c->on_record(c->record_arg, c, record);
     }
-    if (group_record_is_notice(news)) {
-        if (news->notice == GROUP_NOTICE_UNEXPECTED) {
-            c->availability.unexpected[news->node] = true;
+    if (group_record_is_notice(record)) {
+        if (record->notice == GROUP_NOTICE_UNEXPECTED) {
+            c->availability.unexpected[record->node] = true;
         }
-        drill_heard(c, news->notice, news->text);
-        hook_queue_add(c, news);
+        drill_remember_move_error(c, record->notice, record->text);
+        hook_queue_add(c, record);
     }
 }
 
@@ -68,49 +91,51 @@ void controller_log(
     c->world->ops->log(c->world, &line);
 }
 
-static enum baton_err step_group(
+static enum baton_err run_group_state_machine(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
     struct group_effects effects;
     enum baton_err err;
     int node;
 
-    assert(!c->taking); /* nothing that an effect sets going may end at once */
-    c->taking = true;
+    assert(!c->stepping); /* I/O must never complete synchronously */
+    c->stepping = true;
     effects.count = 0;
     for (node = 0; node < c->group->n_nodes; node++) {
-        group_heard(c->group, node, policy_heard_ms(c->policy, node));
+        group_record_node_response(c->group, node, policy_last_node_reply_ms(c->policy, node));
     }
-    err = group_step(c->group, event, &effects, error);
-    executor_effects(c, &effects);
-    c->taking = false;
+    err = group_process_event(c->group, event, &effects, error);
+    executor_run_group_actions(c, &effects);
+    c->stepping = false;
     return err;
 }
 
-static void queue_start_record(struct controller *c, int64_t now_ms)
+static void journal_started_resources(struct controller *c, int64_t now_ms)
 {
     if (c->start_record.changed) {
-        struct group_event event = controller_event(c, GROUP_EV_START_RECORD);
+        struct group_event event = controller_make_event(c, GROUP_EV_START_RECORD);
 
         event.now_ms = now_ms;
         c->start_record.changed = false;
-        c->start_record.seq = INT64_MAX; /* until record_queue_add has the note */
-        step_group(c, &event, NULL);
+        /* placeholder until record_queue_add assigns the real journal sequence number */
+        c->start_record.seq = INT64_MAX;
+        run_group_state_machine(c, &event, NULL);
     }
 }
 
-/* The one way of an event into the group; its effects are carried out. The journal gets the start
- * record before any adoption that rests on it. */
-enum baton_err controller_take(
+/* Passes an event to the group's state machine and executes the resulting actions. A changed record
+ * of the started resources is queued first, so that the journal has it before a running service is
+ * adopted on its basis. */
+enum baton_err controller_pass_event_to_group(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
-    queue_start_record(c, event->now_ms);
-    return step_group(c, event, error);
+    journal_started_resources(c, event->now_ms);
+    return run_group_state_machine(c, event, error);
 }
 
-/* What follows at once from what was taken: steps that could not begin, the policy's
- * judgement, and when to wake up next. Safe to call twice. */
-void controller_settle(struct controller *c)
+/* Runs the follow-up work after events: reports steps that could not start, evaluates the policy,
+ * and sets the wake-up timer. Nested calls do nothing. */
+void controller_run_post_event_work(struct controller *c)
 {
     if (c->settling) {
         return;
@@ -120,93 +145,87 @@ void controller_settle(struct controller *c)
         while (c->n_pending > 0) {
             struct group_event next = c->pending[--c->n_pending];
 
-            controller_take(c, &next, NULL);
+            controller_pass_event_to_group(c, &next, NULL);
         }
-        drill_review(c);
+        drill_advance(c);
         evaluate_policy(c);
-        lease_keeper_review(c);
-        fencing_token_review(c);
-        queue_start_record(c, world_now_ms(c->world));
+        lease_keeper_sync_peers_and_guardian(c);
+        fencing_token_schedule_due_checks(c);
+        journal_started_resources(c, world_now_ms(c->world));
     } while (c->n_pending > 0);
-    availability_review(c);
+    availability_report_up_or_down(c);
     c->settling = false;
-    arm_wake(c);
+    arm_wakeup_timer(c);
 }
 
-enum baton_err controller_feed(
+enum baton_err controller_handle_event(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
-    enum baton_err err = controller_take(c, event, error);
+    enum baton_err err = controller_pass_event_to_group(c, event, error);
 
-    controller_settle(c);
+    controller_run_post_event_work(c);
     return err;
 }
 
-static void woken(void *arg, uint64_t request, const struct world_result *result)
+static void on_wakeup_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct group_event event = controller_event(c, GROUP_EV_TICK);
+    struct group_event event = controller_make_event(c, GROUP_EV_TICK);
 
     (void)request;
     (void)result;
     c->wake = 0;
     c->wake_ms = GROUP_NEVER_MS;
-    controller_feed(c, &event, NULL);
+    controller_handle_event(c, &event, NULL);
 }
 
-static void arm_wake(struct controller *c)
+static void arm_wakeup_timer(struct controller *c)
 {
     int64_t now = world_now_ms(c->world);
-    int64_t at = group_wake_ms(c->group);
-    struct world_request wait = {.kind = WORLD_SLEEP};
+    int64_t at = group_next_wakeup_ms(c->group);
 
     at = c->again_ms < at ? c->again_ms : at;
     if (at == c->wake_ms && c->wake != 0) {
         return;
     }
-    if (c->wake != 0) {
-        world_cancel(c->world, c->wake);
-        c->wake = 0;
-    }
+    controller_cancel_request(c, &c->wake);
     c->wake_ms = at;
     if (at != GROUP_NEVER_MS) {
-        wait.timeout_ms = at > now ? at - now : 1;
-        c->wake = world_start(c->world, &wait, woken, c);
+        c->wake = controller_start_timer(c, at > now ? at - now : 1, on_wakeup_timer, c);
     }
 }
 
-/* ---- Life ---- */
-
-static void wake_at_once(void *arg)
+static void schedule_immediate_wakeup(void *arg)
 {
     struct controller *c = arg;
 
     c->again_ms = world_now_ms(c->world);
-    arm_wake(c);
+    arm_wakeup_timer(c);
 }
 
-/* A shadow starts nothing, so it always goes by today's resources. */
-static void bind_policy(struct controller *c, struct policy *policy)
+/* Attaches the policy to the group. Shadow mode starts nothing, so it uses the configured resources
+ * instead of the record of the started ones. */
+static void attach_policy_to_group(struct controller *c, struct policy *policy)
 {
     c->policy = policy;
-    c->start_record.on_awaited = wake_at_once;
+    c->start_record.on_awaited = schedule_immediate_wakeup;
     c->start_record.arg = c;
-    policy_bind(policy, c->group);
-    policy_bind_start_record(policy, c->group->shadow ? NULL : &c->start_record);
+    policy_bind_group(policy, c->group);
+    policy_bind_saved_start_commands(policy, c->group->shadow ? NULL : &c->start_record);
 }
 
 struct controller *controller_new(const struct controller_setup *setup)
 {
-    struct controller *c = memory_zeroed(1, sizeof *c);
-    struct group_setup group = {.site = policy_of_site(setup->policy)};
+    struct controller *c = memory_calloc(1, sizeof *c);
+    struct group_setup group = {.site = policy_get_site_config(setup->policy)};
 
     c->world = setup->world;
     c->delay_ms = setup->delay_ms;
     c->phase = setup->phase;
-    c->news = setup->news;
-    c->news_arg = setup->news_arg;
+    c->on_record = setup->on_record;
+    c->record_arg = setup->record_arg;
     c->headline = setup->headline;
-    availability_start(c, &setup->memory, group.site->n_nodes);
+    availability_start_tracking(c, &setup->memory, group.site->n_nodes);
     c->wake_ms = c->again_ms = GROUP_NEVER_MS;
     c->step.controller = c;
     group.rules = &policy_table(setup->policy)->rules;
@@ -214,22 +233,22 @@ struct controller *controller_new(const struct controller_setup *setup)
     group.shadow = setup->shadow;
     group.fencing_tokens = setup->fencing_tokens;
     group.token = group.fencing_tokens ? c->world->ops->random(c->world) : 0;
-    lease_keeper_describe(setup, &group);
+    lease_keeper_copy_peer_settings(setup, &group);
     group.now_ms = world_now_ms(c->world);
     group.wall_ms = c->world->ops->wall_ms(c->world);
     c->group = group_new(&group);
-    record_queue_start(c);
-    memory_set_text(&c->start_record.data, setup->memory.start_record);
-    bind_policy(c, setup->policy);
+    record_queue_init(c);
+    memory_replace_string(&c->start_record.data, setup->memory.start_record);
+    attach_policy_to_group(c, setup->policy);
     c->end_node = c->group->n_nodes;
     lease_keeper_start(c, setup);
-    evaluate_start(c);
-    schedule_start(c);
-    readiness_loop_setup(c, setup);
+    evaluate_allocate_verdicts(c);
+    schedule_start_probes(c);
+    readiness_loop_copy_settings(c, setup);
     readiness_loop_start(c);
-    drill_start(c, &setup->memory.drills);
-    fencing_token_begin(c);
-    arm_wake(c);
+    drill_init(c, &setup->memory.drills);
+    fencing_token_start_checks(c);
+    arm_wakeup_timer(c);
     return c;
 }
 
@@ -238,18 +257,16 @@ void controller_free(struct controller *controller)
     if (controller == NULL) {
         return;
     }
-    executor_stop(controller);
-    fencing_token_stop(controller);
+    executor_cancel_step(controller);
+    fencing_token_stop_checks(controller);
     lease_keeper_stop(controller);
-    schedule_stop(controller);
+    schedule_stop_probes(controller);
     readiness_loop_stop(controller);
-    drill_stop(controller);
+    drill_stop_timer_and_probe(controller);
     hook_queue_stop(controller);
-    availability_stop(controller);
-    record_queue_stop(controller);
-    if (controller->wake != 0) {
-        world_cancel(controller->world, controller->wake);
-    }
+    memory_free(controller->availability.start_failure);
+    record_queue_flush_and_free(controller);
+    controller_cancel_request(controller, &controller->wake);
     lease_client_free(controller->lease_client);
     policy_free(controller->policy);
     group_free(controller->group);
@@ -258,27 +275,24 @@ void controller_free(struct controller *controller)
     memory_free(controller);
 }
 
-/* ---- Commands ---- */
-
-static enum baton_err give_command(
+static enum baton_err submit_operator_command(
     struct controller *c, struct group_event *event, int node, const char *by, const char *reason,
     struct baton_error *error)
 {
     event->u.operator.node = node;
     event->u.operator.by = by;
     event->u.operator.reason = reason;
-    return event->u.operator.command != GROUP_CMD_RELOAD ? forward_command(c, event, error)
-                                                         : controller_feed(c, event, error);
+    return forward_or_execute_command(c, event, error);
 }
 
-enum baton_err controller_command(
+enum baton_err controller_run_operator_command(
     struct controller *controller, enum group_command command, int node, bool force, const char *by,
     const char *reason, struct baton_error *error)
 {
-    struct group_event event = controller_event(controller, GROUP_EV_OPERATOR);
+    struct group_event event = controller_make_event(controller, GROUP_EV_OPERATOR);
 
     if (command == GROUP_CMD_FENCE_DRILL &&
-        drill_fence_admit(controller, node, error) != BATON_OK) {
+        drill_fence_check_preconditions(controller, node, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (command == GROUP_CMD_DRILL || command == GROUP_CMD_FENCE_DRILL) {
@@ -286,18 +300,18 @@ enum baton_err controller_command(
     }
     event.u.operator.command = command;
     event.u.operator.force = force;
-    return give_command(controller, &event, node, by, reason, error);
+    return submit_operator_command(controller, &event, node, by, reason, error);
 }
 
-enum baton_err controller_maintenance(
+enum baton_err controller_start_maintenance(
     struct controller *controller, int node, int64_t until_wall_ms, const char *by,
     const char *reason, struct baton_error *error)
 {
-    struct group_event event = controller_event(controller, GROUP_EV_OPERATOR);
+    struct group_event event = controller_make_event(controller, GROUP_EV_OPERATOR);
 
     event.u.operator.command = GROUP_CMD_MAINTENANCE;
     event.u.operator.until_wall_ms = until_wall_ms;
-    return give_command(controller, &event, node, by, reason, error);
+    return submit_operator_command(controller, &event, node, by, reason, error);
 }
 
 enum baton_err controller_reload(
@@ -310,20 +324,18 @@ enum baton_err controller_reload(
     if (err != BATON_OK) {
         return err;
     }
-    schedule_stop(c);
+    schedule_stop_probes(c);
     readiness_loop_stop(c);
     policy_free(c->policy);
-    bind_policy(c, policy);
+    attach_policy_to_group(c, policy);
     lease_keeper_reload(c);
-    evaluate_start(c);
-    schedule_start(c);
+    evaluate_allocate_verdicts(c);
+    schedule_start_probes(c);
     readiness_loop_start(c);
-    event = controller_event(c, GROUP_EV_TICK);
-    controller_feed(c, &event, NULL);
+    event = controller_make_event(c, GROUP_EV_TICK);
+    controller_handle_event(c, &event, NULL);
     return BATON_OK;
 }
-
-/* ---- Questions ---- */
 
 const struct group *controller_group(const struct controller *controller)
 {
@@ -335,7 +347,8 @@ const struct policy *controller_policy(const struct controller *controller)
     return controller->policy;
 }
 
-int controller_why(const struct controller *controller, struct controller_why *why, int max)
+int controller_get_failover_verdicts(
+    const struct controller *controller, struct controller_verdict *why, int max)
 {
     int i;
 
@@ -348,5 +361,5 @@ int controller_why(const struct controller *controller, struct controller_why *w
 bool controller_is_busy(const struct controller *controller)
 {
     return group_is_busy(controller->group) ||
-           controller_drill(controller)->phase != CONTROLLER_DRILL_NONE;
+           controller_get_drill_state(controller)->phase != CONTROLLER_DRILL_NONE;
 }

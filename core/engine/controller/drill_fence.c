@@ -1,25 +1,26 @@
-/* A fence drill: a drill (drill.c) whose first move fences the active node in place of a stop. It
- * passes only if that node has booted again. */
+/* A fence drill: a drill (drill.c) whose first move fences the active node instead of stopping it.
+ * The drill passes only if that node has rebooted. */
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static bool uses_watcher(const struct group *g)
+static bool drill_uses_self_fence(const struct group *g)
 {
     return g->rules.drill_fence == g->rules.self_fence;
 }
 
-/* The watcher of a Windows node kills the services, and never resets the machine. */
-static bool only_kills(const struct controller *c, int node)
+/* Returns true if fencing is done by a Windows node itself, which kills services but stays up. */
+static bool fence_only_kills_services(const struct controller *c, int node)
 {
-    const char *transport = policy_of_site(c->policy)->node[node].transport;
+    const char *transport = policy_get_site_config(c->policy)->node[node].transport;
 
-    return uses_watcher(c->group) && strcmp(transport, "ssh") != 0;
+    return drill_uses_self_fence(c->group) && strcmp(transport, "ssh") != 0;
 }
 
-/* The probe is that of lua/fences/fence_self.lua. Its value is the length of an armed lease. */
-static enum baton_err check_watcher(const struct group *g, struct baton_error *error)
+/* Checks that self-fencing is armed. The value of the probe "watcher" (lua/fences/fence_self.lua)
+ * is the length of the armed lease. */
+static enum baton_err require_armed_self_fence(const struct group *g, struct baton_error *error)
 {
     const char *detail = "";
     double lease_s = 0;
@@ -38,11 +39,12 @@ static enum baton_err check_watcher(const struct group *g, struct baton_error *e
         g->node[g->owner].name, detail, g->name);
 }
 
-enum baton_err drill_fence_admit(const struct controller *c, int node, struct baton_error *error)
+enum baton_err drill_fence_check_preconditions(
+    const struct controller *c, int node, struct baton_error *error)
 {
     const struct group *g = c->group;
 
-    if (drill_may_ever(c, error) != BATON_OK) {
+    if (drill_check_supported(c, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (g->rules.drill_fence == 0) {
@@ -50,7 +52,7 @@ enum baton_err drill_fence_admit(const struct controller *c, int node, struct ba
             error, BATON_REFUSED, "%s has no fence%s: add a <fence>; see baton-fencing(7)", g->name,
             g->rules.n_fences > 0 ? " that resets a node or switches it off" : "");
     }
-    if (group_admit_move(g, false, error) != BATON_OK) {
+    if (group_check_move_allowed(g, false, error) != BATON_OK) {
         return BATON_REFUSED;
     }
     if (g->owner == GROUP_NOBODY || (node != GROUP_NOBODY && node != g->owner)) {
@@ -58,17 +60,17 @@ enum baton_err drill_fence_admit(const struct controller *c, int node, struct ba
             error, BATON_REFUSED, "a drill fences only the active node, and that is %s now",
             group_node_name(g, g->owner));
     }
-    if (policy_of_site(c->policy)->is_controller[g->owner]) {
+    if (policy_get_site_config(c->policy)->is_controller[g->owner]) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s is the controller's own machine, and nobody would take over after its reset: first "
             "run `baton failover %s`",
             g->node[g->owner].name, g->name);
     }
-    if (uses_watcher(g) && check_watcher(g, error) != BATON_OK) {
+    if (drill_uses_self_fence(g) && require_armed_self_fence(g, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if (g->node[g->owner].known_boot == 0 && !only_kills(c, g->owner)) {
+    if (g->node[g->owner].known_boot == 0 && !fence_only_kills_services(c, g->owner)) {
         return baton_fail(
             error, BATON_REFUSED, "%s has not reported its boot ID, so a reset could not be proven",
             g->node[g->owner].name);
@@ -84,16 +86,17 @@ enum baton_err controller_preview_fence_drill(
     int standby = GROUP_NOBODY;
     const char *effect;
 
-    if (drill_fence_admit(controller, GROUP_NOBODY, error) != BATON_OK ||
-        drill_may_now(controller, &standby, error) != BATON_OK) {
+    if (drill_fence_check_preconditions(controller, GROUP_NOBODY, error) != BATON_OK ||
+        drill_check_preconditions(controller, &standby, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    effect = only_kills(controller, g->owner)
+    effect = fence_only_kills_services(controller, g->owner)
                  ? "will have its services KILLED, and what they have not written is lost"
-             : uses_watcher(g) ? "will be RESET without a shutdown. Everything on it ends, and "
-                                 "data that is not on disk is lost"
-                               : "will be SWITCHED OFF or RESET without a shutdown. Everything on "
-                                 "it ends, and data that is not on disk is lost";
+             : drill_uses_self_fence(g)
+                 ? "will be RESET without a shutdown. Everything on it ends, and "
+                   "data that is not on disk is lost"
+                 : "will be SWITCHED OFF or RESET without a shutdown. Everything on "
+                   "it ends, and data that is not on disk is lost";
     snprintf(
         warning, CONTROLLER_WARNING_MAX,
         "the active node %s %s. %s is down until the fence (%s) has ended and %s has started.",
@@ -102,21 +105,21 @@ enum baton_err controller_preview_fence_drill(
     return BATON_OK;
 }
 
-enum group_answer drill_fence_is_proven(const struct controller *c)
+enum group_answer drill_fence_has_reset_node(const struct controller *c)
 {
     const struct drill *d = &c->drill;
-    const struct group_node *n = &c->group->node[d->says.home];
+    const struct group_node *n = &c->group->node[d->state.home];
 
-    if (only_kills(c, d->says.home) || n->known_boot != d->boot) {
+    if (fence_only_kills_services(c, d->state.home) || n->known_boot != d->boot) {
         return GROUP_YES;
     }
-    return n->boot != 0 && n->running != GROUP_UNSURE && n->running_seen_ms > d->over_ms
+    return n->boot != 0 && n->running != GROUP_UNSURE && n->running_seen_ms > d->ended_ms
                ? GROUP_NO
                : GROUP_UNSURE;
 }
 
-const char *drill_fence_describe_proof(const struct controller *c)
+const char *drill_fence_describe_reset_result(const struct controller *c)
 {
-    return only_kills(c, c->drill.says.home) ? "has fenced itself"
-                                             : "was fenced, and has booted again";
+    return fence_only_kills_services(c, c->drill.state.home) ? "has fenced itself"
+                                                             : "was fenced, and has booted again";
 }

@@ -1,29 +1,28 @@
-/* The policy's part: is each node fit, should a remediation be tried, is it time to move?
- * Asked after everything that happened; what it proposes goes to the group, which may
- * refuse. The reasons are kept for `baton why`.
+/* Evaluates the policy after every event: the health of each node, remediations and moves. The
+ * group may refuse what the policy proposes. The reasons are kept for `baton why`.
  *
- * Among peers it judges this node alone; what the others are healthy for their own Batons say. */
+ * In peer mode only this node's health is evaluated; the other peers publish their own. */
 #include "base/memory.h"
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define BROKEN_MS      1000  /* between two lines of the log that say that the policy is broken */
-#define BROKEN_SAME_MS 60000 /* between two such lines with the same words */
+#define BROKEN_MS      1000  /* minimum interval between logged policy errors */
+#define BROKEN_SAME_MS 60000 /* minimum interval for logging the same policy error again */
 
-void evaluate_start(struct controller *c)
+void evaluate_allocate_verdicts(struct controller *c)
 {
     int count = c->group->n_nodes * policy_table(c->policy)->n_transitions;
 
     c->n_why = 0;
     memory_free(c->why);
-    c->why = memory_zeroed((size_t)count + 1, sizeof c->why[0]);
+    c->why = memory_calloc((size_t)count + 1, sizeof c->why[0]);
 }
 
-void evaluate_broken(struct controller *c, int node, const char *why)
+void evaluate_report_policy_error(struct controller *c, int node, const char *why)
 {
-    struct group_event event = controller_event(c, GROUP_EV_POLICY_BROKEN);
+    struct group_event event = controller_make_event(c, GROUP_EV_POLICY_BROKEN);
     bool same = strncmp(c->broken_why, why, sizeof c->broken_why - 1) == 0;
 
     if (c->broken_ms == 0 || event.now_ms - c->broken_ms >= (same ? BROKEN_SAME_MS : BROKEN_MS)) {
@@ -32,72 +31,68 @@ void evaluate_broken(struct controller *c, int node, const char *why)
         c->broken_ms = event.now_ms;
     }
     event.u.policy_broken.why = why;
-    controller_feed(c, &event, NULL);
+    controller_handle_event(c, &event, NULL);
 }
 
-static void ask_again(struct controller *c, const struct policy_verdict *verdict)
+static void schedule_reevaluation(struct controller *c, const struct policy_verdict *verdict)
 {
     c->again_ms = verdict->again_ms < c->again_ms ? verdict->again_ms : c->again_ms;
 }
 
-static bool judge_fitness(struct controller *c)
+static bool evaluate_node_health(struct controller *c)
 {
     struct baton_error error;
     int node;
 
-    for (node = 0; node < c->group->n_nodes; node++) {
+    for (node = c->first_node; node < c->end_node; node++) {
         const struct group_node *n = &c->group->node[node];
         struct policy_verdict verdict;
 
-        if (!controller_watches(c, node)) {
-            continue;
-        }
-        if (policy_health(c->policy, node, &verdict, &error) != BATON_OK) {
-            evaluate_broken(c, node, error.text);
+        if (policy_evaluate_health(c->policy, node, &verdict, &error) != BATON_OK) {
+            evaluate_report_policy_error(c, node, error.text);
             return false;
         }
-        ask_again(c, &verdict);
+        schedule_reevaluation(c, &verdict);
         if (verdict.answer != n->verdict || strcmp(verdict.why, n->verdict_why) != 0) {
-            struct group_event event = controller_event(c, GROUP_EV_VERDICT);
+            struct group_event event = controller_make_event(c, GROUP_EV_VERDICT);
 
             event.u.verdict.node = node;
             event.u.verdict.healthy = verdict.answer;
             event.u.verdict.why = verdict.why;
-            controller_feed(c, &event, NULL);
+            controller_handle_event(c, &event, NULL);
         }
     }
     return true;
 }
 
-/* True where a remediation has begun or the policy is broken: nothing more to ask now. */
-static bool judge_remediations(struct controller *c)
+/* Returns true if a remediation has begun or the policy has failed, which ends the evaluation. */
+static bool start_remediation_if_due(struct controller *c)
 {
     struct baton_error error;
     int node, remediation;
 
-    for (node = 0; node < c->group->n_nodes; node++) {
+    for (node = c->first_node; node < c->end_node; node++) {
         for (remediation = 0; remediation < c->group->rules.n_remediations; remediation++) {
             struct policy_verdict verdict;
             struct group_event event;
 
-            if (!controller_watches(c, node) ||
-                group_may_remediation(c->group, node, remediation, NULL) != BATON_OK) {
+            if (group_check_remediation_allowed(c->group, node, remediation, NULL) != BATON_OK) {
                 continue;
             }
-            if (policy_remediation_when(c->policy, remediation, node, &verdict, &error) !=
+            if (policy_evaluate_repair_condition(c->policy, remediation, node, &verdict, &error) !=
                 BATON_OK) {
-                evaluate_broken(c, node, error.text);
+                evaluate_report_policy_error(c, node, error.text);
                 return true;
             }
-            ask_again(c, &verdict);
+            schedule_reevaluation(c, &verdict);
             if (verdict.answer != GROUP_YES) {
                 continue;
             }
-            event = controller_event(c, GROUP_EV_REMEDIATION);
+            event = controller_make_event(c, GROUP_EV_REMEDIATION);
             event.u.remediation.node = node;
             event.u.remediation.remediation = remediation;
             event.u.remediation.why = verdict.why;
-            if (controller_feed(c, &event, NULL) == BATON_OK) {
+            if (controller_handle_event(c, &event, NULL) == BATON_OK) {
                 return true;
             }
         }
@@ -107,22 +102,22 @@ static bool judge_remediations(struct controller *c)
 
 static bool propose_move(
     struct controller *c, int node, enum fsm_event on, const struct policy_verdict *verdict,
-    struct controller_why *why)
+    struct controller_verdict *why)
 {
-    struct group_event event = controller_event(c, GROUP_EV_PROPOSE);
+    struct group_event event = controller_make_event(c, GROUP_EV_PROPOSE);
     struct baton_error error = {BATON_OK, ""};
 
     event.u.propose.node = node;
     event.u.propose.on = on;
     event.u.propose.why = verdict->why;
-    if (controller_feed(c, &event, &error) == BATON_OK) {
+    if (controller_handle_event(c, &event, &error) == BATON_OK) {
         return true;
     }
     snprintf(why->legal, sizeof why->legal, "%.*s", (int)sizeof why->legal - 1, error.text);
     return false;
 }
 
-static void judge_transitions(struct controller *c)
+static void evaluate_and_propose_moves(struct controller *c)
 {
     const struct policy_table *table = policy_table(c->policy);
     struct baton_error error;
@@ -131,17 +126,17 @@ static void judge_transitions(struct controller *c)
     c->n_why = 0;
     for (node = 0; node < c->group->n_nodes; node++) {
         for (t = 0; t < table->n_transitions; t++) {
-            struct controller_why *why = &c->why[c->n_why];
+            struct controller_verdict *why = &c->why[c->n_why];
             struct policy_verdict verdict;
 
             if (node == c->group->owner) {
                 continue;
             }
-            if (policy_guard(c->policy, t, node, &verdict, &error) != BATON_OK) {
-                evaluate_broken(c, node, error.text);
+            if (policy_evaluate_guard(c->policy, t, node, &verdict, &error) != BATON_OK) {
+                evaluate_report_policy_error(c, node, error.text);
                 return;
             }
-            ask_again(c, &verdict);
+            schedule_reevaluation(c, &verdict);
             c->n_why++;
             why->node = node;
             why->from = table->transition[t].from;
@@ -164,9 +159,9 @@ void evaluate_policy(struct controller *c)
     if (c->group->blocked == GROUP_BLOCKED_POLICY || c->group->blocked == GROUP_BLOCKED_FROZEN) {
         return;
     }
-    policy_round(c->policy, true);
-    if (judge_fitness(c) && !judge_remediations(c)) {
-        judge_transitions(c);
+    policy_begin_or_end_cpu_batch(c->policy, true);
+    if (evaluate_node_health(c) && !start_remediation_if_due(c)) {
+        evaluate_and_propose_moves(c);
     }
-    policy_round(c->policy, false);
+    policy_begin_or_end_cpu_batch(c->policy, false);
 }

@@ -1,5 +1,5 @@
-/* Hooks of notices: one after another, in the order in which things happened. What they
- * say is logged and changes nothing; only `before-move` is asked. */
+/* Runs the hooks of the group's events one at a time, in order. Their results are only logged; only
+ * `before-move` hooks can veto. */
 #include "base/date.h"
 #include "base/memory.h"
 #include "internal.h"
@@ -27,7 +27,8 @@ static void on_hooks_done(void *arg, uint64_t request, const struct world_result
     run_next_hooks(c);
 }
 
-static struct hook_call call_of(const struct controller *c, const struct group_record *record)
+static struct hook_call capture_hook_event_data(
+    const struct controller *c, const struct group_record *record)
 {
     const struct group *g = c->group;
     struct hook_call call = {
@@ -37,11 +38,11 @@ static struct hook_call call_of(const struct controller *c, const struct group_r
         .wall_ms = c->world->ops->wall_ms(c->world),
         .blocked = g->blocked};
 
-    availability_nodes(c, record, &call.old_node, &call.new_node);
+    availability_get_old_and_new_node(c, record, &call.old_node, &call.new_node);
     return call;
 }
 
-static const char *name_or_empty(const struct group *g, int node)
+static const char *node_name_or_empty(const struct group *g, int node)
 {
     return node == GROUP_NOBODY ? "" : group_node_name(g, node);
 }
@@ -51,7 +52,7 @@ static uint64_t start_hooks(
     world_done_fn *done, void *arg)
 {
     const struct group_record *record = &call->record;
-    enum group_move_kind plan = (enum group_move_kind)record->move_kind;
+    enum group_move_kind move = (enum group_move_kind)record->move_kind;
     bool moved = record->kind == GROUP_REC_TRANSITION;
     bool ends = record->notice == GROUP_NOTICE_MAINTENANCE && record->value[0] != 0;
     char epoch[24], until[DATE_SIZE];
@@ -60,16 +61,17 @@ static uint64_t start_hooks(
     const struct world_pair fact[] = {
         {"EVENT", event},
         {"GROUP", c->group->name},
-        {"NODE", name_or_empty(c->group, record->node)},
-        {"ACTIVE_NODE", name_or_empty(c->group, call->owner)},
-        {"OLD_NODE", name_or_empty(c->group, call->old_node)},
-        {"NEW_NODE", name_or_empty(c->group, call->new_node)},
+        {"NODE", node_name_or_empty(c->group, record->node)},
+        {"ACTIVE_NODE", node_name_or_empty(c->group, call->owner)},
+        {"OLD_NODE", node_name_or_empty(c->group, call->old_node)},
+        {"NEW_NODE", node_name_or_empty(c->group, call->new_node)},
         {"EPOCH", epoch},
-        {"BLOCKED", call->blocked == GROUP_BLOCKED_NONE ? "" : group_blocked_name(call->blocked)},
+        {"BLOCKED",
+         call->blocked == GROUP_BLOCKED_NONE ? "" : group_blocked_reason_name(call->blocked)},
         {"FROM", moved ? fsm_state_name((enum fsm_state)record->from) : ""},
         {"TO", moved ? fsm_state_name((enum fsm_state)record->to) : ""},
-        {"PLAN", plan == GROUP_MOVE_NONE ? "" : group_move_name(plan)},
-        {"UNTIL", ends ? date_text(record->value[0], false, until) : ""},
+        {"MOVE", move == GROUP_MOVE_NONE ? "" : group_move_kind_name(move)},
+        {"UNTIL", ends ? date_format(record->value[0], false, until) : ""},
         {"WHY", record->text},
         {"HEADLINE", headline != NULL ? headline : ""},
     };
@@ -81,20 +83,20 @@ static uint64_t start_hooks(
     request.u.hook.wall_ms = call->wall_ms;
     request.u.hook.fact = fact;
     request.u.hook.n_facts = sizeof fact / sizeof fact[0];
-    started = world_start(c->world, &request, done, arg);
+    started = world_start_io_request(c->world, &request, done, arg);
     memory_free(headline);
     return started;
 }
 
-uint64_t hook_ask(
-    struct controller *c, const struct group_move *plan, int64_t timeout_ms, world_done_fn *done,
+uint64_t hook_run_before_move(
+    struct controller *c, const struct group_move *move, int64_t timeout_ms, world_done_fn *done,
     void *arg)
 {
-    struct hook_call call = call_of(
+    struct hook_call call = capture_hook_event_data(
         c, &(struct group_record){
-               .kind = GROUP_REC_MOVE_BEGIN, .node = plan->target, .move_kind = (int)plan->kind});
+               .kind = GROUP_REC_MOVE_BEGIN, .node = move->target, .move_kind = (int)move->kind});
 
-    snprintf(call.record.text, sizeof call.record.text, "%s", plan->why);
+    snprintf(call.record.text, sizeof call.record.text, "%s", move->why);
     return start_hooks(c, &call, "before-move", timeout_ms, done, arg);
 }
 
@@ -109,21 +111,6 @@ static void run_next_hooks(struct controller *c)
     }
 }
 
-static bool hook_queue_make_room(struct hook_queue *queue)
-{
-    int size = queue->size == 0 ? 4 : queue->size * 2;
-
-    if (queue->count < queue->size) {
-        return true;
-    }
-    if (size > CONTROLLER_HOOKS_MAX) {
-        return false;
-    }
-    queue->call = memory_resize(queue->call, (size_t)size * sizeof queue->call[0]);
-    queue->size = size;
-    return true;
-}
-
 void hook_queue_add(struct controller *c, const struct group_record *record)
 {
     struct hook_queue *queue = &c->hook_queue;
@@ -131,22 +118,23 @@ void hook_queue_add(struct controller *c, const struct group_record *record)
     if (c->group->shadow || record->notice >= GROUP_NOTICES) {
         return;
     }
-    if (!hook_queue_make_room(queue)) {
-        queue->dropped++;
+    if (queue->count == CONTROLLER_HOOKS_MAX) {
         controller_log(
             c, WORLD_WARNING, record->node, "hook",
-            "%d notices wait for their hooks already; no hook for %s: %s", queue->count,
+            "the hook queue is full (%d events); the hooks for %s are skipped: %s", queue->count,
             group_notice_name(record->notice), record->text);
         return;
     }
-    queue->call[queue->count++] = call_of(c, record);
+    if (queue->count == queue->size) {
+        queue->size = queue->size == 0 ? 4 : queue->size * 2;
+        queue->call = memory_resize(queue->call, (size_t)queue->size * sizeof queue->call[0]);
+    }
+    queue->call[queue->count++] = capture_hook_event_data(c, record);
     run_next_hooks(c);
 }
 
 void hook_queue_stop(struct controller *c)
 {
-    if (c->hook_queue.request != 0) {
-        world_cancel(c->world, c->hook_queue.request);
-    }
+    controller_cancel_request(c, &c->hook_queue.request);
     memory_free(c->hook_queue.call);
 }

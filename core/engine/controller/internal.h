@@ -1,74 +1,73 @@
-/* What the files of core/engine/controller know of one another; nobody else includes it.
+/* Internal declarations of core/engine/controller.
  *
- *   controller.c      life, commands, reload, the one way of an event into the group
- *   schedule.c        probes and looks: when, and what came of them
- *   tripwire.c        what tells at once that the owner's service ends, and what that says
- *   evaluate.c        the policy's verdicts, remediations and proposals
- *   executor.c        the group's effects carried out: steps, notices
- *   alert.c           what monitoring systems outside say, and what came of it
- *   fencing_token.c   what the nodes remember of the last epoch
- *   record_queue.c    records on their way to the journal, in order, none lost
- *   hook_queue.c      hooks of notices, one after another
- *   service.c         whether clients are served
+ *   controller.c      creation, reload, commands, and the dispatch of events to the group
+ *   schedule.c        schedules probes and status checks, and reports their results
+ *   tripwire.c        detects immediately that the active node's service has ended
+ *   evaluate.c        evaluates the policy: health, remediations and moves
+ *   executor.c        executes the group's effects: steps, notices
+ *   alert.c           alarms from external monitoring systems
+ *   fencing_token.c   stores and checks the last epoch on the nodes
+ *   record_queue.c    writes records to the journal, in order and with retries
+ *   hook_queue.c      runs the hooks of notices, one at a time
+ *   service.c         determines whether clients are served
  *   availability.c    the events "down" and "up"; failed starts
- *   readiness_loop.c  the checks of readiness, one after another; readiness.c what they said
+ *   readiness_loop.c  repeats the readiness checks; readiness.c runs them and keeps the results
  *
- *   drill.c           a planned move there and back; outage_probe.c what it costs the clients
- *   drill_fence.c     what a drill of the fence needs, and what proves it
- *   drill_schedule.c  when one is planned for
+ *   drill.c           a planned move and back; outage_probe.c measures the outages
+ *   drill_fence.c     preconditions and proof of a fence drill
+ *   drill_schedule.c  scheduled drills
  *
- * Among peers, for the one keeper:
+ * The lease keeper, in peer mode:
  *
- *   peers/lease_keeper.c      its life, and the lease: renewed in time, and what that proves
- *   peers/snapshot.c          what the store says, told to the group
- *   peers/publish.c           what this node's Baton says of it, for the others
- *   peers/guardian_control.c  the guardian: armed while this node may serve
- *   peers/peer_consent.c      the other nodes are asked for their consent, and the other way round
- *   peers/prepare.c           the target of a move agrees before anything is stopped
- *   peers/grant.c             steps that the store has to take
- *   peers/forward.c           commands that are carried out elsewhere, and those from elsewhere
- */
+ *   peers/lease_keeper.c      startup, shutdown and lease renewal
+ *   peers/snapshot.c          watches the store, and passes its state to the group
+ *   peers/publish.c           publishes this node's state for the other peers
+ *   peers/guardian_control.c  keeps the guardian armed while this node may serve
+ *   peers/peer_consent.c      requests and gives consent in failsafe mode
+ *   peers/prepare.c           gets the agreement of a move's target before anything is stopped
+ *   peers/grant.c             the grant and release steps, which are store transactions
+ *   peers/forward.c           forwards commands to other peers, and executes theirs */
 #ifndef BATON_ENGINE_CONTROLLER_INTERNAL_H
 #define BATON_ENGINE_CONTROLLER_INTERNAL_H
 
 #include "engine/controller/controller.h"
 
-#define CONTROLLER_RECORDS_MAX  8192 /* on their way to the journal */
-#define CONTROLLER_REWRITE_MS   2000 /* after a journal write that failed */
-#define CONTROLLER_LATER_MS     5  /* for so long a record that nobody waits for waits for others */
-#define CONTROLLER_HOOKS_MAX    64 /* notices whose hooks have not run yet */
-#define CONTROLLER_PENDING_MAX  16
-#define CONTROLLER_URGENT_MS    2     /* between two urgent questions */
-#define CONTROLLER_BEATS_KEPT   10    /* of so many answers to a heartbeat one is reported */
-#define CONTROLLER_SAMPLE_MS    10000 /* an unchanged result of a probe is journaled so often */
-#define CONTROLLER_STALL_MS     2000  /* a beat so late: this process stood still */
-#define CONTROLLER_STATUS_CHECK (-1)  /* "probe" number of a look */
+#define CONTROLLER_RECORDS_MAX      8192 /* maximum number of records queued for the journal */
+#define CONTROLLER_REWRITE_MS       2000 /* retry delay after a failed journal write */
+#define CONTROLLER_BATCH_MS         5    /* batching delay for journal writes that nothing awaits */
+#define CONTROLLER_HOOKS_MAX        64   /* maximum number of events queued for hooks */
+#define CONTROLLER_PENDING_MAX      16
+#define CONTROLLER_URGENT_MS        2     /* interval between urgent repeats of a probe */
+#define CONTROLLER_HEARTBEAT_SAMPLE 10    /* one in this many good heartbeats is reported */
+#define CONTROLLER_SAMPLE_MS        10000 /* journal interval for unchanged probe results */
+#define CONTROLLER_STALL_MS         2000  /* a timer this late means that the process stalled */
+#define CONTROLLER_STATUS_CHECK     (-1)  /* probe index that stands for the status check */
 
-/* One probe on one node, or the look at one node. */
+/* Scheduling state of one probe, or of the status check, on one node. */
 struct schedule_slot {
     struct controller *controller;
     int node, probe;
     uint64_t timer, request;
-    uint64_t slow_request; /* repeats a probe that has timed out, with more time; 0: none */
-    int64_t latency_ms;    /* of the last probe if it has passed, else 0 */
+    uint64_t slow_request; /* repeats a timed-out probe with a longer timeout; 0: none */
+    int64_t latency_ms;    /* latency of the last probe if it passed, else 0 */
     struct policy_task *task;
-    int64_t due_ms;      /* the last beat, or the next, on its grid */
-    int64_t expected_ms; /* when the timer should end */
+    int64_t due_ms;      /* time of the probe's previous or next regular run */
+    int64_t expected_ms; /* when the timer is expected to fire */
     int64_t began_ms;
     bool busy, again;
-    /* The outcome that is expected: the probe is repeated at once until it confirms or refutes that
-     * outcome. GROUP_UNKNOWN: the probe runs at its usual interval. */
+    /* The result that is suspected: the probe is repeated immediately until that result is
+     * confirmed or refuted. GROUP_UNKNOWN: the probe runs at its usual interval. */
     enum group_outcome urgent;
-    bool asked;      /* the probe has run since `urgent` was set */
-    uint64_t wire;   /* the tripwire; 0: none */
-    int64_t wire_ms; /* when the last tripwire was made */
-    bool wire_blind; /* the last tripwire could not be made, and the log says so */
-    bool kept;       /* LOOK: one was kept before */
-    enum group_outcome kept_outcome;
+    bool asked;       /* the probe has run since its rapid repeats began */
+    uint64_t wire;    /* id of the request that watches for the service's exit; 0: none */
+    int64_t wire_ms;  /* when the watch for the service's exit was last started */
+    bool wire_failed; /* the watch for the service's exit could not start, which was logged */
+    bool kept;        /* a status check result has been journaled */
+    enum group_outcome journaled_outcome;
 };
 
-/* The step of a plan that runs now. */
-struct act_step {
+/* The step of a move or another operation that is currently running. */
+struct running_step {
     struct controller *controller;
     struct group_step_ref ref;
     enum group_step_kind kind;
@@ -77,263 +76,256 @@ struct act_step {
     struct policy_task *task;
 };
 
-/* What a write under way comes back to. It outlives a controller that ends first, and then
- * has none. */
-struct ledger_ticket {
+/* Callback argument of journal writes. It outlives a controller that is freed while writes are
+ * pending; `controller` is then NULL. */
+struct record_ticket {
     struct controller *controller;
-    int under_way;
+    int n_pending_writes;
 };
 
 struct record_queue {
-    struct ledger_ticket *ticket;
+    struct record_ticket *ticket;
     struct group_record *record;
     int count, size, writing;
-    uint64_t timer; /* of the next try after a failure, or of what nobody waits for */
+    uint64_t timer; /* timer for a retry or a batched write */
     bool failed;
 };
 
-/* A record for hooks, with how the group stood when it was told: they may run much later. */
+/* An event queued for hooks, with the group's state at that time, since hooks may run later. */
 struct hook_call {
     struct group_record record;
     int owner;
     int64_t epoch, wall_ms;
     enum group_blocked blocked;
-    int old_node, new_node; /* of a move or an outage; otherwise GROUP_NOBODY */
+    int old_node, new_node; /* nodes of a move or an outage; otherwise GROUP_NOBODY */
 };
 
 struct availability {
-    bool unexpected[GROUP_NODES_MAX];    /* "unexpected-instance" was sent, and its end was not */
-    enum controller_service_level level; /* after the last event */
-    bool down;                           /* "down" was sent, and "up" is still to come */
-    int64_t served_ms; /* clients were served until then, or the controller started */
-    int64_t failed_ms; /* the service is unreachable or down since then */
+    bool unexpected[GROUP_NODES_MAX];    /* a stray service instance is reported on the node */
+    enum controller_service_level level; /* the service's health after the last event */
+    bool down;                           /* the event "down" was sent, but "up" not yet */
+    int64_t served_ms; /* when clients were last served, or else the controller's start */
+    int64_t failed_ms; /* since when the service has been unreachable or down */
     int server;        /* the node that served last, or GROUP_NOBODY */
     int moved_from;    /* the old node of the last move, or GROUP_NOBODY */
     struct group_start_failure *start_failure; /* [n_nodes], owned */
 };
 
 struct hook_queue {
-    struct hook_call *call; /* the first is the one that runs */
+    struct hook_call *call; /* the queue; the hooks of the first entry are running */
     int count, size;
-    int64_t dropped;
-    uint64_t request; /* of the one that runs; 0: none */
+    uint64_t request; /* request id of the running hooks; 0: none */
 };
 
-/* ---- Among peers ---- */
+/* ---- Peer mode ---- */
 
-#define KEEPER_SERVICE_MAX    1024  /* bytes that say what a policy controls */
-#define KEEPER_WATCH_MS       60000 /* for one request that waits for news */
-#define KEEPER_TELL_MS        60000 /* between two log lines that say the same of a store that is away */
-#define KEEPER_SOON_MS        250 /* between two publications of what others act on */
-#define KEEPER_REWORDINGS_MAX 4   /* so a reason that never stops changing can't fill the store */
-#define KEEPER_HOLD_MAX       3600000 /* no consent is given for longer: the longest ttl */
+#define SERVICE_TEXT_MAX        1024    /* size of the text that lists a policy's resources */
+#define WATCH_TIMEOUT_MS        60000   /* timeout of one wait for etcd or for a peer */
+#define RENEWAL_LOG_INTERVAL_MS 60000   /* interval between log lines about an unreachable etcd */
+#define PUBLISH_INTERVAL_MS     250     /* minimum interval between node state writes to etcd */
+#define PUBLISH_REWORDINGS_MAX  4       /* limits etcd writes that only change a reason text */
+#define CONSENT_MAX_MS          3600000 /* longest permission to serve without etcd */
 
-/* The lease: renewed each `renew_ms`. */
-struct keeper_lease {
+/* State of this daemon's lease, which is renewed every `renew_ms`. */
+struct lease_renewal {
     uint64_t request, timer;
-    int64_t sent_ms;     /* of the renewal under way, or the last one */
-    int64_t good_ms;     /* when the last one that succeeded was sent; 0: there was none */
-    int64_t silent_ms;   /* unanswered since; 0: the last one was answered */
-    int64_t reported_ms; /* when the log said so last */
-    bool ours;           /* there is one in the store that we know of */
-    int64_t answered_ms, renewals, failures; /* for controller_lease */
-    char detail[256], endpoint[256];         /* of the last one */
-    bool failed;                             /* the last one has failed */
+    int64_t sent_ms;     /* when the current or last lease renewal was sent */
+    int64_t good_ms;     /* when the last successful lease renewal was sent; 0: never */
+    int64_t silent_ms;   /* since when lease renewals are unanswered; 0: they are answered */
+    int64_t reported_ms; /* when unanswered lease renewals were last logged */
+    bool ours;           /* this daemon has created or reused a lease in etcd */
+    struct controller_lease statistics; /* only the fields about lease renewals are set */
 };
 
-/* The watch of the store's snapshots. */
-struct keeper_snapshot {
+/* State of the watch on the group's keys in etcd, and their last values. */
+struct store_watch {
     uint64_t request, timer;
-    int64_t began_ms, revision; /* of the last snapshot */
+    int64_t began_ms, revision; /* start of the etcd watch; last etcd revision that was read */
     int owner;
     bool received, mine, paused,
-        waits; /* waits: the group is told when the guardian has answered */
+        waits; /* waits: an ownership change is held back until the guardian replies */
     bool silent;
-    int64_t
-        current_ms; /* When the last snapshot was last known to be current; at first, the start. */
-    int64_t restored_until_ms; /* Until then the owner's lease proves nothing; 0: it does. */
-    struct group_member *member[GROUP_NODES_MAX]; /* of each other node, owned; NULL: no lease */
+    int64_t current_ms;        /* when our copy of etcd's keys was last known to be current */
+    int64_t restored_until_ms; /* until then, a lease may be one that etcd revived; 0: none */
+    struct group_member *member[GROUP_NODES_MAX]; /* each peer's state, owned; NULL: no lease */
     int64_t epoch, granted_at;
     enum group_move_kind how;
     bool passed;
     char why[GROUP_TEXT_MAX], paused_why[GROUP_TEXT_MAX];
-    char left_out[GROUP_TEXT_MAX]; /* what could not be read of the last snapshot, as it was told */
+    char left_out[GROUP_TEXT_MAX]; /* unreadable etcd keys, as last logged */
 };
 
-struct keeper_publication {
+struct member_publication {
     uint64_t request, timer, verification;
     bool made;
     int64_t made_ms, next_ms, timer_ms;
-    int64_t tried_ms; /* when it was last tried whether the store accepts writes */
-    int rewordings;   /* publications of a new reason alone, since the last change */
-    int64_t observed_ms[GROUP_PROBES_MAX]; /* when the observations in `last` were made */
-    struct group_member last;              /* as it was published */
-    char refusal[256];               /* why the store takes nothing that is written; "": it does */
-    char difference[GROUP_TEXT_MAX]; /* between our configuration and the agreed one; "": none */
+    int64_t tried_ms; /* when etcd was last tested for accepting writes */
+    int rewordings;   /* etcd writes that changed only a reason text, since the last real change */
+    int64_t observed_ms[GROUP_PROBES_MAX]; /* time of each probe result in `last` */
+    struct group_member last;              /* the node state last written to etcd */
+    char refusal[256];                     /* why etcd rejects writes; "" if it accepts them */
+    char difference[GROUP_TEXT_MAX]; /* how our configuration differs from the peers'; or "" */
 };
 
-struct keeper_guard {
+struct guardian_control {
     uint64_t request;
-    bool asked;        /* the guardian has said at the start what it holds */
-    int64_t until_ms;  /* it is armed until then; 0: it is not */
-    int64_t wanted_ms; /* it was asked to be armed until then */
-    int64_t next_ms;   /* after a failure: not asked before */
-    bool doubtful;     /* it may be armed, although it did not say so */
-    bool refused;      /* the last request to arm it was refused, not just left unanswered */
+    bool asked;        /* the guardian's state was queried at startup */
+    int64_t until_ms;  /* the guardian's acknowledged deadline; 0: not armed */
+    int64_t wanted_ms; /* the deadline in the last request to the guardian */
+    int64_t next_ms;   /* earliest retry after a failed request */
+    bool doubtful;     /* the guardian may be armed, although it did not acknowledge */
+    bool refused;      /* the guardian explicitly refused the last request to arm it */
     bool silent;
-    char detail[256]; /* of the last failure; "" where there is none */
+    char detail[256]; /* error of the last failed request to the guardian; "": none */
 
-    char *stop_list;       /* NULL: the policy has failed to give one, so nothing is armed */
-    bool stop_list_sent;   /* with an ARM that has not failed */
-    int64_t stop_list_seq; /* of the start record from which it was made; -1: none yet */
+    char *stop_list;       /* the guardian's stop commands; NULL: the policy gave none */
+    bool stop_list_sent;   /* the guardian was sent the stop commands, without an error */
+    int64_t stop_list_seq; /* journal record that the stop commands are based on; -1: none */
     int64_t stop_list_retry_ms;
 };
 
-struct keeper_consent {
+struct consent_state {
     uint64_t timer, ask[GROUP_NODES_MAX];
     int64_t due_ms, asked_ms;
-    int open, no; /* of the asks of this round */
-    bool granted; /* the last round succeeded */
+    int open, no; /* peers that have not yet allowed, or have refused, serving without etcd */
+    bool granted; /* when last asked, all peers let this node serve without etcd */
     char why[GROUP_TEXT_MAX];
-    uint64_t listen;  /* or the answer */
-    int given_to;     /* The owner that got our consent last. */
-    int64_t given_ms; /* When it got that; 0: never. */
+    uint64_t listen;  /* id of the request that listens for, or replies to, a peer */
+    int given_to;     /* the last node that this node allowed to serve without etcd */
+    int64_t given_ms; /* when a peer was last allowed to serve without etcd; 0: never */
 };
 
-struct keeper_prepare {
-    /* As the active node: */
-    struct act_step *step; /* that waits for the reply; NULL: none */
+struct prepare_state {
+    /* Used on the node that a move leaves: */
+    struct running_step *step; /* the move's step that awaits the target node; NULL: none */
     int target;
     struct group_prepare_request request;
-    /* As the target: */
-    int64_t received_id; /* of the request that the store has for this node; 0: none */
+    /* Used on the target of the move: */
+    int64_t received_id; /* id of the request that this node prepare to take over; 0: none */
     uint64_t guardian_check;
-    char guardian_error[GROUP_TEXT_MAX]; /* "": none */
+    char guardian_error[GROUP_TEXT_MAX]; /* why the guardian is not ready, or "" */
     struct group_prepare_reply reply;
 };
 
-/* The step that the store takes now. */
-struct keeper_grant {
-    struct act_step *step; /* NULL: none */
+/* The step that is changing the group's owner by an etcd transaction. */
+struct grant_state {
+    struct running_step *step; /* NULL: none */
     bool arming;
 };
 
-struct keeper_forwarded { /* ours, carried out by another Baton */
+struct pending_command { /* a local command that another peer executes */
     uint64_t request, timer;
     bool open;
-    bool accepted; /* the other Baton began it, and may still report that it was cancelled */
+    bool accepted; /* the other peer accepted the command, but may still report a cancellation */
     enum group_command command;
-    int64_t id; /* of the forwarded command; 0: not known yet */
+    int64_t id; /* id of the forwarded command; 0: not known yet */
     char by[GROUP_NAME_MAX + GROUP_NAME_MAX], reason[GROUP_TEXT_MAX];
 };
 
-struct keeper_answer { /* ours, to the forwarded command of another Baton */
+struct command_reply { /* this node's reply to a command that a peer forwarded */
     uint64_t request;
-    int64_t next_ms, handled;      /* handled: the last forwarded command that was dealt with */
-    struct lease_answer open;      /* id 0: none */
-    int64_t move_id;               /* of the move that `handled` began; 0: none */
-    struct lease_answer cancelled; /* follows `open` if that move is cancelled; id 0: none */
+    int64_t next_ms, handled;      /* earliest retry; id of the last forwarded command */
+    struct lease_answer open;      /* command result to write to etcd; id 0: none */
+    int64_t move_id;               /* id of the move that the command began; 0: none */
+    struct lease_answer cancelled; /* result to send if the move is cancelled; id 0: none */
 };
 
 struct lease_keeper {
     int self;
     bool guardian, peer_consent;
     struct lease_times times;
-    struct keeper_lease lease;
-    struct keeper_snapshot snapshot;
-    struct keeper_publication publication;
-    struct keeper_guard guard;
-    struct keeper_consent consent;
-    struct keeper_prepare prepare;
-    struct keeper_grant grant;
-    struct keeper_forwarded order;
-    struct keeper_answer answer;
-    struct lease_answer heard; /* the last answer that the store had */
+    struct lease_renewal lease;
+    struct store_watch snapshot;
+    struct member_publication publication;
+    struct guardian_control guard;
+    struct consent_state consent;
+    struct prepare_state prepare;
+    struct grant_state grant;
+    struct pending_command forwarding;
+    struct command_reply answer;
+    struct lease_answer last_result; /* the last operator command result seen in etcd */
 };
 
-/* Another controller is noticed so soon: after the start or a grant, and where nothing moves. */
+/* Interval between fencing token checks: the minimum (after startup or a new owner) and maximum. */
 #define TOKENS_SOON_MS  1000
 #define TOKENS_EVERY_MS 30000
-#define TOKENS_MS       2000 /* for one question; what can't be asked in that time says nothing */
-#define TOKENS_FRESH_MS 1000 /* nothing is started by an older answer */
-#define TOKENS_LATER_MS 100  /* after a grant: first it is served again */
+#define TOKENS_MS       2000 /* timeout for reading or writing a fencing token */
+#define TOKENS_FRESH_MS 1000 /* maximum age of a fencing token check before a start */
+#define TOKENS_LATER_MS 100  /* delay of a fencing token write, so that the service starts first */
 
-/* What the nodes are asked to remember. */
+/* State of the fencing token checks on all nodes. */
 struct fencing_tokens {
-    bool on;
-    int64_t epoch;    /* that the nodes are told, or will be */
-    int64_t every_ms; /* they are asked again after that; longer each time */
+    int64_t epoch;    /* the fencing token epoch that is being written to the nodes */
+    int64_t every_ms; /* interval of fencing token checks; doubles after each round */
     uint64_t timer, request[GROUP_NODES_MAX];
-    int64_t asked_epoch[GROUP_NODES_MAX]; /* by the question under way, or the last one */
+    int64_t asked_epoch[GROUP_NODES_MAX]; /* epoch of the last fencing token request */
     uint64_t asked_token[GROUP_NODES_MAX];
-    bool write_due[GROUP_NODES_MAX];     /* it is to be told once that is over */
-    int64_t done_epoch[GROUP_NODES_MAX]; /* it was asked for this one, and did not say no; -1 */
+    bool write_due[GROUP_NODES_MAX];     /* a fencing token write is due after this request */
+    int64_t done_epoch[GROUP_NODES_MAX]; /* last fencing token epoch not rejected, or -1 */
     int64_t sent_ms[GROUP_NODES_MAX],
-        good_ms[GROUP_NODES_MAX];        /* when it was last asked, and last agreed; 0: never */
-    int64_t said_epoch[GROUP_NODES_MAX]; /* that it remembers */
+        good_ms[GROUP_NODES_MAX]; /* send times of the last and the last accepted fencing token */
+    int64_t reported_epoch[GROUP_NODES_MAX]; /* epoch of the node's fencing token */
     struct {
-        bool waits; /* a step that runs once that node has answered */
+        bool waits; /* the step is waiting for the fencing token check of `node` */
         int node;
         struct group_effect effect;
     } step;
 };
 
-#define READY_START_MS 5000  /* after the start, which is for other things */
-#define READY_FIRST_MS 500   /* between two checks, until each was made once */
-#define READY_LEAST_MS 200   /* between two checks later on, however many there are */
-#define READY_WAIT_MS  5000  /* while a plan runs */
-#define READY_FACT_MS  15000 /* what costs no node anything, while it is not so */
-#define READY_AGAIN_MS                                                                             \
-    15000 /* what says otherwise than before is asked once more; sooner where all are              \
-             made soon */
+#define READY_START_MS 5000  /* delay between startup and the first readiness check */
+#define READY_FIRST_MS 500   /* interval between readiness checks in the first round */
+#define READY_LEAST_MS 200   /* minimum interval between readiness checks in later rounds */
+#define READY_WAIT_MS  5000  /* retry interval for readiness checks during a move */
+#define READY_FACT_MS  15000 /* interval for repeating failed group-wide readiness checks */
+#define READY_AGAIN_MS 15000 /* maximum delay before a changed readiness result is rechecked */
 
 struct ready {
-    struct readiness *checks; /* NULL: none are made */
+    struct readiness *checks; /* NULL: readiness checks are disabled */
     int64_t every_ms, drilled_ms;
     readiness_fact_fn *fact;
     void *fact_arg;
     bool certificates;
-    bool etcd; /* `fact` also answers the facts of etcd */
+    bool etcd; /* `fact` also checks etcd's health */
     uint64_t timer, fact_timer;
-    int next;      /* that is asked next */
-    int doubt;     /* that said otherwise than before, once; -1: none */
-    bool reported; /* each was made once, and what they say was told */
-    enum group_outcome *believed;
+    int next;        /* index of the next readiness check to run */
+    int unconfirmed; /* index of a readiness check to repeat, to confirm a change; -1: none */
+    bool reported;   /* all readiness checks have run once, and the result was reported */
+    enum group_outcome *confirmed;
 };
 
-#define METER_ASKS 48 /* connections at once */
+#define OUTAGE_CONNECTIONS_MAX 48 /* maximum number of concurrent outage probe connections */
 
-struct meter_ask {
+struct outage_connection {
     struct controller *controller;
-    uint64_t request; /* 0: it has ended */
+    uint64_t request; /* 0: the connection attempt has ended */
     int64_t began_ms, ended_ms;
-    bool over, answered;
+    bool answered;
 };
 
 struct outage_probe {
     bool on;
     struct policy_client_endpoint front;
     uint64_t timer;
-    struct meter_ask ask[METER_ASKS]; /* a ring, in the order in which they began */
-    int first, n_asks;
-    bool answered;         /* at all */
-    bool gap;              /* not by the last one */
-    int64_t good_ms;       /* last answer; or the beginning */
-    int64_t good_began_ms; /* when the connection of the last answer began */
-    int64_t longest_ms;    /* without an answer */
+    struct outage_connection connection[OUTAGE_CONNECTIONS_MAX]; /* ring buffer, in start order */
+    int first, n_connections;
+    bool answered;         /* at least one connection got a reply */
+    bool gap;              /* the last evaluated connection to the service got no reply */
+    int64_t good_ms;       /* time of the service's last reply, or the start of the measurement */
+    int64_t good_began_ms; /* start time of the last connection that got a reply */
+    int64_t longest_ms;    /* longest period without a reply from the service */
 };
 
-#define DRILL_LOOK_MS 250 /* between two looks whether it can go on */
+#define DRILL_POLL_MS 250 /* poll interval while a drill waits to continue */
 
 struct drill {
-    struct controller_drill says;
+    struct controller_drill state;
     uint64_t timer;
     char by[GROUP_NAME_MAX * 3], reason[GROUP_TEXT_MAX];
-    int64_t looks_ms; /* the next target is looked at since then, and must answer; 0: no more */
-    int64_t move_id, began_ms, over_ms; /* of the move that runs, or did last; over_ms 0: it runs */
-    char heard[GROUP_TEXT_MAX];         /* why it came to nothing */
-    bool fences;                        /* the first move is made by the fence */
-    uint32_t boot;                      /* of the fenced node, before that move */
+    int64_t target_check_ms;             /* start of the status check of the next target; 0: none */
+    int64_t move_id, began_ms, ended_ms; /* current or last move; ended_ms is 0 while it runs */
+    char move_error[GROUP_TEXT_MAX];     /* why the last move was cancelled or failed */
+    bool fences;                         /* the drill's first move fences the active node */
+    uint32_t boot;                       /* boot ID of the fenced node before the first move */
     struct outage_probe outage_probe;
 };
 
@@ -342,239 +334,240 @@ struct controller {
     struct fencing_tokens fencing_tokens;
     struct ready ready;
     struct group *group;
-    struct lease_keeper *keeper;       /* NULL: not among peers */
-    struct lease_client *lease_client; /* among peers; `world` is its front then */
+    struct lease_keeper *keeper;       /* NULL except in peer mode */
+    struct lease_client *lease_client; /* peer mode: adds the lease protocol to `world` */
     struct policy *policy;
     struct world *world;
-    int64_t delay_ms; /* until the first probes; 0 from then on */
+    int64_t delay_ms; /* delay before the first probes; 0 afterwards */
     double phase;
-    controller_news_fn *news;
-    void *news_arg;
+    controller_record_fn *on_record;
+    void *record_arg;
     char *(*headline)(const struct controller *controller, struct world *world);
     int n_slots;
     struct schedule_slot *slot;
-    int first_node, end_node; /* it probes and judges these nodes */
-    struct act_step step;
-    struct record_queue ledger;
+    int first_node, end_node; /* range of nodes that this controller probes and evaluates */
+    struct running_step step;
+    struct record_queue journal_queue;
     struct policy_start_record start_record;
     struct hook_queue hook_queue;
     struct availability availability;
-    bool taking;                                        /* an event happens to the group now */
-    struct group_event pending[CONTROLLER_PENDING_MAX]; /* ends known at once, fed next */
+    bool stepping;                                      /* the group is processing an event */
+    struct group_event pending[CONTROLLER_PENDING_MAX]; /* results of steps that failed to start */
     char pending_text[CONTROLLER_PENDING_MAX][GROUP_TEXT_MAX];
     int n_pending;
     bool settling;
-    int64_t awoke_ms; /* it stood still until then; 0: never */
-    uint64_t wake;    /* timer */
+    int64_t awoke_ms; /* end of the last stall of this process; 0: never */
+    uint64_t wake;    /* id of the wake-up timer */
     int64_t wake_ms, again_ms;
-    struct controller_why *why; /* [nodes * transitions] */
+    struct controller_verdict *why; /* [nodes * transitions] */
     int n_why;
-    int64_t broken_ms; /* when the log was last told that the policy is broken; 0: never */
+    int64_t broken_ms; /* when a policy error was last logged; 0: never */
     char broken_why[GROUP_TEXT_MAX];
 };
 
-static inline bool controller_watches(const struct controller *c, int node)
+static inline bool controller_is_probing_node(const struct controller *c, int node)
 {
     return node >= c->first_node && node < c->end_node;
 }
 
-static inline bool controller_watches_all(const struct controller *c)
+static inline bool controller_is_probing_all_nodes(const struct controller *c)
 {
     return c->end_node - c->first_node == c->group->n_nodes;
 }
 
-/* controller.c: let the event happen to the group and carry out its effects; then let what
- * follows from it happen. `feed` is both. */
-enum baton_err controller_take(
+/* controller.c: controller_pass_event_to_group passes an event to the group and executes the
+ * effects, controller_run_post_event_work runs the follow-up work, and controller_handle_event does
+ * both. */
+enum baton_err controller_pass_event_to_group(
     struct controller *c, const struct group_event *event, struct baton_error *error);
-void controller_settle(struct controller *c);
-enum baton_err controller_feed(
+void controller_run_post_event_work(struct controller *c);
+enum baton_err controller_handle_event(
     struct controller *c, const struct group_event *event, struct baton_error *error);
-struct group_event controller_event(struct controller *c, enum group_event_kind kind);
-/* The one way of what has happened to the log, to hooks and to whoever listens. */
-void controller_tell(struct controller *c, const struct group_record *news);
+struct group_event controller_make_event(struct controller *c, enum group_event_kind kind);
+/* Reports a record to the log, to the hooks and to the on_record callback. */
+void controller_log_and_dispatch_record(struct controller *c, const struct group_record *record);
 void controller_log(
     struct controller *c, enum world_level level, int node, const char *event, const char *format,
     ...) __attribute__((format(printf, 5, 6)));
 
+/* Calls `done` with `arg` after `delay_ms`. Returns the timer's request id. */
+uint64_t controller_start_timer(
+    struct controller *c, int64_t delay_ms, world_done_fn *done, void *arg);
+/* Cancels `*timer` if it is running, and starts it anew. `done` gets the controller. */
+void controller_restart_timer(
+    struct controller *c, uint64_t *timer, int64_t delay_ms, world_done_fn *done);
+/* Cancels the request or timer `*request`, unless that is 0, and sets it to 0. */
+void controller_cancel_request(struct controller *c, uint64_t *request);
+
 /* schedule.c */
-void schedule_start(struct controller *c);
-void schedule_stop(struct controller *c);
-void schedule_let_go(struct controller *c, int node); /* no tripwire there keeps it from stopping */
-void schedule_look_now(struct controller *c, int node);
-/* Has it failed? Now, and quickly again until `fall` failures in a row or one ok settle it. */
-void schedule_ask_urgently(struct schedule_slot *slot);
-/* A probe that is never made was told something: that is true until it expires. */
-void schedule_external(struct controller *c, int node, int probe);
+void schedule_start_probes(struct controller *c);
+void schedule_stop_probes(struct controller *c);
+void schedule_close_watch_connections(struct controller *c, int node); /* else they delay a stop */
+void schedule_status_check_now(struct controller *c, int node);
+/* Runs a probe now, and repeats it rapidly until it has passed once or failed `fall` times. */
+void schedule_repeat_probe_rapidly(struct schedule_slot *slot);
+/* Restarts the timer after which the result that an external alarm gave a probe expires. */
+void schedule_alert_expiry(struct controller *c, int node, int probe);
 
-/* tripwire.c: after a probe that saw this: the owner of a service that is well has one. */
-void tripwire_tend(struct schedule_slot *slot, enum group_outcome seen);
-void tripwire_cut(struct schedule_slot *slot);
+/* tripwire.c: watches for the service's exit only while the probe passes on the active node. */
+void tripwire_start_or_stop_watch(struct schedule_slot *slot, enum group_outcome seen);
 
-/* evaluate.c; evaluate_start makes room for the policy's verdicts, again after a reload */
-void evaluate_start(struct controller *c);
+/* evaluate.c: evaluate_allocate_verdicts allocates the results of the policy's guards; also after a
+ * reload. */
+void evaluate_allocate_verdicts(struct controller *c);
 void evaluate_policy(struct controller *c);
-/* A probe or a verdict broke a rule. The log is not told at every turn. */
-void evaluate_broken(struct controller *c, int node, const char *why);
+/* Reports a policy error in a probe or verdict to the group, and logs it with a rate limit. */
+void evaluate_report_policy_error(struct controller *c, int node, const char *why);
 
 /* executor.c */
-void executor_effects(struct controller *c, const struct group_effects *effects);
-void executor_stop(struct controller *c);
-void executor_end(
-    struct act_step *step, enum group_outcome outcome, bool shadowed, const char *detail);
-/* A step that can't begin: it ends as soon as the group is ready to hear of it. */
-void executor_fail_soon(
-    struct controller *c, const struct group_step_ref *ref, enum group_outcome outcome,
-    const char *detail);
+void executor_run_group_actions(struct controller *c, const struct group_effects *effects);
+void executor_cancel_step(struct controller *c);
+void executor_end_operation_step(
+    struct running_step *step, enum group_outcome outcome, bool shadowed, const char *detail);
+/* Ends the current step, which can't begin, and queues its failure as the group's next event. */
+void executor_queue_step_failure(struct controller *c, const char *detail);
 
-void executor_run(struct controller *c, const struct group_effect *effect);
+void executor_run_operation_step(struct controller *c, const struct group_effect *effect);
 
 /* fencing_token.c */
-void fencing_token_begin(struct controller *c);
-void fencing_token_review(struct controller *c);
-/* True: the step waits until its node was asked whether another controller grants too. */
-bool fencing_token_hold(struct controller *c, const struct group_effect *effect);
-void fencing_token_forget(struct controller *c); /* the step is cancelled */
-void fencing_token_stop(struct controller *c);
+void fencing_token_start_checks(struct controller *c);
+void fencing_token_schedule_due_checks(struct controller *c);
+/* Starts a fencing token check if the step needs one. Returns true if the step must wait for it. */
+bool fencing_token_check_before_step(struct controller *c, const struct group_effect *effect);
+void fencing_token_stop_checks(struct controller *c);
 
-/* readiness_loop.c; readiness_loop_start after the policy was bound, also after a reload */
-void readiness_loop_setup(struct controller *c, const struct controller_setup *setup);
+/* readiness_loop.c: readiness_loop_start is called after each policy load, also on reload. */
+void readiness_loop_copy_settings(struct controller *c, const struct controller_setup *setup);
 void readiness_loop_start(struct controller *c);
 void readiness_loop_stop(struct controller *c);
-void readiness_loop_recorded(struct controller *c, const struct group_record *record);
+void readiness_loop_note_planned_move(struct controller *c, const struct group_record *record);
 
 /* drill.c */
-void drill_start(struct controller *c, const struct group_drills *kept);
-void drill_stop(struct controller *c);
+void drill_init(struct controller *c, const struct group_drills *kept);
+void drill_stop_timer_and_probe(struct controller *c);
 enum baton_err drill_begin(
     struct controller *c, bool fences, const char *by, const char *reason,
     struct baton_error *error);
-void drill_review(struct controller *c); /* after everything that happened */
-void drill_heard(struct controller *c, enum group_notice notice, const char *text);
-void drill_answered(struct controller *c); /* the meter has had an answer */
-void drill_arm(
-    struct controller *c, int64_t delay_ms); /* it, or its appointment, is seen to then */
-void drill_disarm(struct controller *c);
-/* `value`: as in struct group_record; NULL: none. */
-void drill_tell(
+void drill_advance(struct controller *c); /* called after every event */
+void drill_remember_move_error(struct controller *c, enum group_notice notice, const char *text);
+/* Continues or starts a drill after the delay. */
+void drill_arm_timer(struct controller *c, int64_t delay_ms);
+/* Reports that a drill has failed before its first move. */
+void drill_fail_to_start(struct controller *c, const char *why);
+/* Reports a drill event to the group. `value` is as in struct group_record, or NULL. */
+void drill_report_event(
     struct controller *c, enum group_drill what, int node, const int64_t *value, const char *text);
-/* May there be any here, whenever it is? */
-enum baton_err drill_may_ever(const struct controller *c, struct baton_error *error);
+/* Checks that the group's mode and size allow drills at all. */
+enum baton_err drill_check_supported(const struct controller *c, struct baton_error *error);
 
-/* May one begin now? Then `standby` is its target. */
-enum baton_err drill_may_now(const struct controller *c, int *standby, struct baton_error *error);
+/* Checks that a drill can start now, and sets `standby` to its target. */
+enum baton_err drill_check_preconditions(
+    const struct controller *c, int *standby, struct baton_error *error);
 
 /* drill_fence.c */
-enum baton_err drill_fence_admit(const struct controller *c, int node, struct baton_error *error);
-/* After the first move: did the fence reset the node? GROUP_UNSURE until the node answers. */
-enum group_answer drill_fence_is_proven(const struct controller *c);
-const char *drill_fence_describe_proof(const struct controller *c); /* follows the node's name */
+enum baton_err drill_fence_check_preconditions(
+    const struct controller *c, int node, struct baton_error *error);
+/* Returns whether the fence has reset the node; GROUP_UNSURE until the node responds. */
+enum group_answer drill_fence_has_reset_node(const struct controller *c);
+const char *drill_fence_describe_reset_result(const struct controller *c);
 
 /* drill_schedule.c */
-void drill_schedule_keep(struct controller *c); /* its time has come, or is over */
+void drill_schedule_run_if_due(struct controller *c);
 
-/* outage_probe.c; what it has measured stays when it has ended */
+/* outage_probe.c: the measurements remain valid after outage_probe_end. */
 void outage_probe_begin(struct controller *c);
 void outage_probe_end(struct controller *c);
 
 /* record_queue.c */
-void record_queue_start(struct controller *c);
+void record_queue_init(struct controller *c);
 void record_queue_add(struct controller *c, const struct group_record *record);
-/* Now where somebody waits for a record; else a moment later, with what comes meanwhile: while
- * nobody serves, a start need not wait for the disk twice. */
-void record_queue_write(struct controller *c);
-void record_queue_stop(struct controller *c);
+/* Writes the queued journal records now if the group waits for them, else after a short batching
+ * delay, so that a start does not wait for two disk writes during an outage. */
+void record_queue_flush_or_schedule(struct controller *c);
+void record_queue_flush_and_free(struct controller *c);
 
-void availability_start(struct controller *c, const struct group_memory *memory, int n_nodes);
-/* To be called with each record of the group, before its notices are sent. */
-void availability_record(struct controller *c, const struct group_record *record);
-/* Sends "down" or "up" if the last events call for it. */
-void availability_review(struct controller *c);
-/* The old and the new node of a notice, or of GROUP_REC_MOVE_BEGIN; GROUP_NOBODY if it has none. */
-void availability_nodes(
+void availability_start_tracking(
+    struct controller *c, const struct group_memory *memory, int n_nodes);
+/* Must be called with each journal record of the group, before notifications are sent. */
+void availability_track_journal_record(struct controller *c, const struct group_record *record);
+/* Sends the event "down" or "up" if the availability of the service has changed. */
+void availability_report_up_or_down(struct controller *c);
+/* Returns the old and the new node of a move or outage event, or GROUP_NOBODY. */
+void availability_get_old_and_new_node(
     const struct controller *c, const struct group_record *record, int *old_node, int *new_node);
-void availability_stop(struct controller *c);
 
 void hook_queue_add(struct controller *c, const struct group_record *record);
-/* Start the hooks that may say no to a planned move. Returns the request. */
-uint64_t hook_ask(
-    struct controller *c, const struct group_move *plan, int64_t timeout_ms, world_done_fn *done,
+/* Starts the `before-move` hooks, which can veto a planned move. Returns the request id. */
+uint64_t hook_run_before_move(
+    struct controller *c, const struct group_move *move, int64_t timeout_ms, world_done_fn *done,
     void *arg);
 void hook_queue_stop(struct controller *c);
 
-/* lease_keeper.c; `review` follows up what the group is now, after everything that happened */
-/* Fills in the ownership of the group that is about to be made. */
-void lease_keeper_describe(const struct controller_setup *setup, struct group_setup *group);
-/* What the Baton of a node has published; NULL: nothing. Only for a node that is not watched. */
-const struct group_member *lease_keeper_member(const struct controller *c, int node);
+/* lease_keeper.c: the `update` functions run after every event, and act on the group's state. */
+/* Fills in the peer mode settings of a group that is about to be created. */
+void lease_keeper_copy_peer_settings(
+    const struct controller_setup *setup, struct group_setup *group);
+/* Returns the state that another peer has published, or NULL. Not for this daemon's own node. */
+const struct group_member *lease_keeper_get_peer_state(const struct controller *c, int node);
 void lease_keeper_start(struct controller *c, const struct controller_setup *setup);
-void lease_keeper_begin(struct controller *c);  /* the guardian has said what it holds */
-void lease_keeper_reload(struct controller *c); /* at the start, and after a reload */
-void lease_keeper_review(struct controller *c);
+void lease_keeper_start_renewing(struct controller *c);
+void lease_keeper_reload(struct controller *c); /* at startup, and after a reload */
+void lease_keeper_sync_peers_and_guardian(struct controller *c);
 void lease_keeper_stop(struct controller *c);
-struct world_request lease_keeper_request(
+struct world_request lease_keeper_init_io_request(
     const struct controller *c, enum world_kind kind, int64_t timeout_ms);
-uint64_t lease_keeper_sleep(struct controller *c, int64_t until_ms, world_done_fn *done);
-void lease_keeper_drop(struct controller *c, uint64_t *request);
-void lease_keeper_proven(
+uint64_t lease_keeper_set_timer(struct controller *c, int64_t until_ms, world_done_fn *done);
+void lease_keeper_report_stop_deadline(
     struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why);
-bool lease_keeper_shadow(const struct controller *c);
-/* "05:31:07 UTC", of a moment of the world's clock. Returns `text`. */
-const char *lease_keeper_clock(const struct controller *c, int64_t at_ms, char text[16]);
+/* Formats a monotonic time as a wall-clock time, "05:31:07 UTC". Returns `text`. */
+const char *lease_keeper_format_time(const struct controller *c, int64_t at_ms, char text[16]);
 
 /* snapshot.c */
-void snapshot_watch(struct controller *c);
-void snapshot_confirm(struct controller *c); /* after each renewal of the lease */
-void snapshot_again(
-    struct controller *c); /* whatever is under way may be older than what we know */
-void snapshot_deliver(struct controller *c);
-void snapshot_pause(struct controller *c);
-void snapshot_stop(struct controller *c);
+void snapshot_start_etcd_watch(struct controller *c);
+void snapshot_refresh_after_renewal(struct controller *c); /* called after each lease renewal */
+void snapshot_restart_etcd_watch(
+    struct controller *c); /* discards a pending etcd read, which may be outdated */
+void snapshot_send_etcd_owner_event(struct controller *c);
+void snapshot_apply_pause_from_etcd(struct controller *c);
 
 /* publish.c */
-void publish_review(struct controller *c);
-void publish_verify(struct controller *c); /* after each renewal of the lease */
-void publish_afresh(struct controller *c);
-void publish_stop(struct controller *c);
+void publish_node_state_if_changed(struct controller *c);
+void publish_verify_state_in_etcd(struct controller *c); /* called after each lease renewal */
+void publish_schedule_state_rewrite(struct controller *c);
 
 /* guardian_control.c */
-void guardian_control_ask(struct controller *c);
-void guardian_control_review(struct controller *c);
-bool guardian_control_wanted(const struct controller *c); /* there is a guardian to be armed */
-bool guardian_control_stands(const struct controller *c);
-/* The guardian would stop in time what serves here, or may. */
-bool guardian_control_stands_for_service(
-    const struct controller *c);                 /* it is armed, where it has to be */
-bool guardian_control_arm(struct controller *c); /* false: there is no proof to arm it with */
-void guardian_control_read_policy(struct controller *c); /* at the start, and after a reload */
-void guardian_control_stop(struct controller *c);
+void guardian_control_query_state(struct controller *c);
+void guardian_control_rearm_or_disarm(struct controller *c);
+bool guardian_control_is_armed(const struct controller *c);
+/* Returns true if this node may be running the service, and any guardian is armed to stop it. */
+bool guardian_control_guards_service(const struct controller *c);
+bool guardian_control_arm(struct controller *c); /* false: this node has no right to serve */
+void guardian_control_load_stop_commands(struct controller *c); /* at startup, and after a reload */
 
 /* peer_consent.c */
-void peer_consent_review(struct controller *c);
-void peer_consent_listen(struct controller *c);
-void peer_consent_stop(struct controller *c);
+void peer_consent_update_timer(struct controller *c);
+void peer_consent_listen_for_requests(struct controller *c);
 
 /* grant.c */
-void grant_run(struct controller *c, struct act_step *step, const struct group_effect *effect);
-void grant_armed(struct controller *c, const char *failed);
-bool grant_under_way(const struct controller *c);
-void grant_cancelled(struct controller *c, const struct act_step *step);
+void grant_start_ownership_change(struct controller *c, struct running_step *step);
+void grant_resume_after_guardian_reply(struct controller *c, const char *failed);
+bool grant_is_changing_owner(const struct controller *c);
+void grant_cancel_ownership_change(struct controller *c);
 
-/* prepare.c: `run` and `cancel` begin and end the request of a step. `read` looks for a request or
- * a reply in a snapshot; `review` sets the reply as soon as it is known. publish.c sends both. */
-void prepare_run(struct controller *c, struct act_step *step, int target);
-void prepare_cancel(struct controller *c, const struct act_step *step);
-void prepare_read(struct controller *c, const struct store_snapshot *snapshot);
-void prepare_review(struct controller *c);
-void prepare_stop(struct controller *c);
+/* prepare.c: asks the target of a move whether it can take over, and answers such requests.
+ * Requests and replies are part of the node state that publish.c writes to etcd. */
+void prepare_ask_target_to_take_over(struct controller *c, struct running_step *step, int target);
+void prepare_cancel_takeover_request(struct controller *c);
+void prepare_handle_takeover_messages(struct controller *c, const struct store_snapshot *snapshot);
+void prepare_answer_takeover_request(struct controller *c);
 
 /* forward.c */
-enum baton_err forward_command(
+enum baton_err forward_or_execute_command(
     struct controller *c, const struct group_event *event, struct baton_error *error);
-void forward_heard(struct controller *c, const struct store_snapshot *snapshot, bool first);
-/* A move was cancelled. If another node forwarded its command, that node is told. */
-void forward_cancelled(struct controller *c, const char *why);
-void forward_review(struct controller *c);
-void forward_stop(struct controller *c);
+void forward_process_commands_in_etcd(
+    struct controller *c, const struct store_snapshot *snapshot, bool first);
+/* Reports a cancelled move to the peer that forwarded its command, if any. */
+void forward_queue_move_cancelled_reply(struct controller *c, const char *why);
+void forward_send_pending_reply(struct controller *c);
 
 #endif

@@ -1,89 +1,81 @@
-/* What a move costs the clients, seen as one of them would: connections to where they come, again
- * and again, and the longest time without an answer.
+/* Measures the outage of a move as a client sees it: connects to the service address repeatedly,
+ * and records the longest time without a reply.
  *
- * One begins every 25 ms, whether those before it have ended or not: who waits for one that got
- * lost sees the service come back a second late. They count in the order in which they began. */
+ * A connection starts every 25 ms even if earlier ones are pending, because waiting for a lost one
+ * would overstate the outage by up to a second. Results are counted in start order. */
 #include "internal.h"
 
 #include <string.h>
 
-#define METER_EACH_MS 25
-#define METER_MS      1000 /* for one connection and its greeting */
+#define CONNECT_INTERVAL_MS 25
+#define CONNECT_TIMEOUT_MS  1000 /* timeout for one connection and the server's greeting */
 
-static void meter_beat(void *arg, uint64_t request, const struct world_result *result);
-
-/* The ones that began first, as far as they have ended. */
-static void count_answers(struct outage_probe *m)
+/* Counts the results of the oldest connections, up to the first one that is still pending. */
+static void update_longest_outage(struct outage_probe *m)
 {
-    while (m->n_asks > 0 && m->ask[m->first].over) {
-        const struct meter_ask *ask = &m->ask[m->first];
+    while (m->n_connections > 0 && m->connection[m->first].request == 0) {
+        const struct outage_connection *connection = &m->connection[m->first];
 
-        if (!ask->answered) {
+        if (!connection->answered) {
             m->gap = true;
         } else {
-            if (m->gap && ask->ended_ms - m->good_ms > m->longest_ms) {
-                m->longest_ms = ask->ended_ms - m->good_ms;
+            if (m->gap && connection->ended_ms - m->good_ms > m->longest_ms) {
+                m->longest_ms = connection->ended_ms - m->good_ms;
             }
             m->gap = false;
             m->answered = true;
-            m->good_ms = ask->ended_ms > m->good_ms ? ask->ended_ms : m->good_ms;
-            m->good_began_ms = ask->began_ms;
+            m->good_ms = connection->ended_ms > m->good_ms ? connection->ended_ms : m->good_ms;
+            m->good_began_ms = connection->began_ms;
         }
-        m->first = (m->first + 1) % METER_ASKS;
-        m->n_asks--;
+        m->first = (m->first + 1) % OUTAGE_CONNECTIONS_MAX;
+        m->n_connections--;
     }
 }
 
-static void meter_ended(void *arg, uint64_t request, const struct world_result *result)
+static void on_probe_connection_done(void *arg, uint64_t request, const struct world_result *result)
 {
-    struct meter_ask *ask = arg;
-    struct controller *c = ask->controller;
+    struct outage_connection *connection = arg;
+    struct controller *c = connection->controller;
     int64_t good_ms = c->drill.outage_probe.good_began_ms;
 
     (void)request;
-    ask->request = 0;
-    ask->over = true;
-    ask->answered = result->outcome == WORLD_OK;
-    ask->ended_ms = world_now_ms(c->world);
-    count_answers(&c->drill.outage_probe);
-    if (c->drill.outage_probe.good_began_ms != good_ms) {
-        drill_answered(c);
+    connection->request = 0;
+    connection->answered = result->outcome == WORLD_OK;
+    connection->ended_ms = world_now_ms(c->world);
+    update_longest_outage(&c->drill.outage_probe);
+    if (c->drill.outage_probe.good_began_ms != good_ms && c->drill.ended_ms != 0) {
+        controller_run_post_event_work(c); /* the drill waits for a reply after its move */
     }
 }
 
-static void ask_as_client(struct controller *c)
+static void start_probe_connection(struct controller *c)
 {
     struct outage_probe *m = &c->drill.outage_probe;
-    struct world_request request = {.kind = WORLD_TCP, .timeout_ms = METER_MS};
-    struct meter_ask *next = &m->ask[(m->first + m->n_asks) % METER_ASKS];
+    struct world_request request = {.kind = WORLD_TCP, .timeout_ms = CONNECT_TIMEOUT_MS};
+    struct outage_connection *next =
+        &m->connection[(m->first + m->n_connections) % OUTAGE_CONNECTIONS_MAX];
 
-    if (m->n_asks == METER_ASKS) {
+    if (m->n_connections == OUTAGE_CONNECTIONS_MAX) {
         return;
     }
-    m->n_asks++;
-    *next = (struct meter_ask){.controller = c, .began_ms = world_now_ms(c->world)};
+    m->n_connections++;
+    *next = (struct outage_connection){.controller = c, .began_ms = world_now_ms(c->world)};
     request.group = c->group->name;
     request.u.tcp.host = m->front.host;
     request.u.tcp.port = m->front.port;
     request.u.tcp.expect = m->front.expect[0] != '\0' ? m->front.expect : NULL;
-    next->request = world_start(c->world, &request, meter_ended, next);
+    next->request = world_start_io_request(c->world, &request, on_probe_connection_done, next);
 }
 
-static void meter_arm(struct controller *c)
-{
-    struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = METER_EACH_MS};
-
-    c->drill.outage_probe.timer = world_start(c->world, &wait, meter_beat, c);
-}
-
-static void meter_beat(void *arg, uint64_t request, const struct world_result *result)
+static void on_outage_probe_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
-    meter_arm(c);
-    ask_as_client(c);
+    c->drill.outage_probe.timer =
+        controller_start_timer(c, CONNECT_INTERVAL_MS, on_outage_probe_timer, c);
+    start_probe_connection(c);
 }
 
 void outage_probe_begin(struct controller *c)
@@ -97,13 +89,12 @@ void outage_probe_begin(struct controller *c)
     if (front != NULL) {
         m->on = true;
         m->front = *front;
-        meter_arm(c);
-        ask_as_client(c);
+        on_outage_probe_timer(c, 0, NULL);
     }
 }
 
-/* Those that are still under way began no later than the last that was counted, or nothing answers
- * any more. */
+/* Stops measuring the outage. Pending connections to the service are cancelled, because they either
+ * began before the last evaluated one or will get no reply. */
 void outage_probe_end(struct controller *c)
 {
     struct outage_probe *m = &c->drill.outage_probe;
@@ -113,14 +104,12 @@ void outage_probe_end(struct controller *c)
         return;
     }
     m->on = false;
-    world_cancel(c->world, m->timer);
-    for (i = 0; i < METER_ASKS; i++) {
-        if (m->ask[i].request != 0) {
-            world_cancel(c->world, m->ask[i].request);
-        }
+    world_cancel_io_request(c->world, m->timer);
+    for (i = 0; i < OUTAGE_CONNECTIONS_MAX; i++) {
+        controller_cancel_request(c, &m->connection[i].request);
     }
     if (m->gap && world_now_ms(c->world) - m->good_ms > m->longest_ms) {
         m->longest_ms = world_now_ms(c->world) - m->good_ms;
     }
-    m->n_asks = 0;
+    m->n_connections = 0;
 }

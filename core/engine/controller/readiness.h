@@ -1,12 +1,11 @@
-/* The checks of a policy over the nodes of a group: asked, and what they said last.
+/* Runs a policy's readiness checks on the nodes of a group, and keeps their last results.
  *
- * Used by `baton preflight`, which asks all at once, and by the controller, which asks one after
- * another all the time (readiness_loop.c). It decides nothing, and nothing is decided by it.
+ * `baton preflight` runs all checks at once; the controller runs them in rotation
+ * (readiness_loop.c). No failover decision depends on the results.
  *
- * A check of the policy runs as a task of it, like a look. What no node can say (facts: what
- * becomes of a server that is out of reach, was the policy explored, when was the last drill) its
- * owner says.
- */
+ * A policy's check runs as a task of that policy. *Facts* are checks that involve no node (how an
+ * unreachable server is handled, whether the policy was explored, the time of the last drill); the
+ * caller provides them through a callback. */
 #ifndef BATON_ENGINE_CONTROLLER_READINESS_H
 #define BATON_ENGINE_CONTROLLER_READINESS_H
 
@@ -15,47 +14,48 @@
 #include "engine/world.h"
 
 #define READINESS_ADVICE_MAX 512
-#define READINESS_DRILL_MS   ((int64_t)90 * 24 * 3600 * 1000) /* a drill is not older than this */
+#define READINESS_DRILL_MS   ((int64_t)90 * 24 * 3600 * 1000) /* maximum age of the last drill */
 
 struct readiness;
 
-struct readiness_item {       /* one check on one node, or for the group */
-    const char *name, *title; /* borrowed, of the policy or static */
-    int node;                 /* or GROUP_NOBODY: it is for the group */
-    bool asked;               /* it was, at least once; else nothing below means anything */
-    bool busy;                /* it is, now */
+struct readiness_item {       /* the result of a readiness check for one node or the group */
+    const char *name, *title; /* borrowed from the policy, or static */
+    int node;                 /* GROUP_NOBODY: the check is for the whole group */
+    bool asked;               /* the check has run; otherwise the outcome fields are unset */
+    bool busy;                /* the check is running now */
     enum group_outcome outcome;
-    int64_t since_ms; /* of the world's clock: its outcome has been this since */
-    int64_t at_ms;    /* when it was asked last */
-    int64_t ends_ms;  /* as in struct readiness_word */
+    int64_t since_ms; /* when the check's outcome last changed (monotonic) */
+    int64_t at_ms;    /* when the check last completed */
+    int64_t ends_ms;  /* certificate expiry; see struct readiness_fact_result */
     char detail[GROUP_TEXT_MAX];
-    char advice[READINESS_ADVICE_MAX]; /* "" where it is ok, or nobody knows one */
+    char advice[READINESS_ADVICE_MAX]; /* "" if the check passed or has no advice */
 };
 
 enum readiness_fact {
-    READINESS_ETCD_QUORUM = 0, /* "etcd-quorum"; these three only where there is an etcd */
+    READINESS_ETCD_QUORUM = 0, /* "etcd-quorum"; the etcd checks run only with etcd */
     READINESS_ETCD_SPACE,      /* "etcd-space" */
     READINESS_ETCD_COMPACTION, /* "etcd-compaction" */
     READINESS_FENCE,           /* "fence" */
     READINESS_EXPLORED,        /* "explored" */
     READINESS_DRILL,           /* "drill" */
-    READINESS_CERTIFICATES,    /* "certificates"; the last one, because it may be left out */
+    READINESS_CERTIFICATES,    /* "certificates"; must be last, because it is optional */
     READINESS_FACTS,
 };
 
-#define READINESS_ETCD_FACTS READINESS_FENCE /* how many; they are the first items */
+#define READINESS_ETCD_FACTS READINESS_FENCE /* number of etcd checks, which come first */
 
-/* Is it one, and no check of the policy? */
-bool readiness_is_fact(const struct readiness_item *item);
+/* Returns true if the item is a built-in check of the whole group, not a check of the policy. */
+bool readiness_is_builtin_group_check(const struct readiness_item *item);
 
-struct readiness_word { /* what the owner says of a fact */
+struct readiness_fact_result { /* the result of a built-in readiness check of the group */
     enum group_outcome outcome;
-    int64_t ends_ms; /* wall time at which the first certificate ends; 0: none, or another fact */
+    int64_t ends_ms; /* wall time at which the first certificate expires; 0: not applicable */
     char detail[GROUP_TEXT_MAX], advice[READINESS_ADVICE_MAX];
 };
 
-typedef void readiness_fact_fn(void *arg, enum readiness_fact fact, struct readiness_word *word);
-/* An item was asked and has answered, never from within readiness_ask. `before`: as it was. */
+typedef void readiness_fact_fn(
+    void *arg, enum readiness_fact fact, struct readiness_fact_result *result);
+/* Called when a readiness check completes, always asynchronously. `before` is its old state. */
 typedef void readiness_change_fn(
     void *arg, const struct readiness_item *item, const struct readiness_item *before);
 
@@ -63,40 +63,42 @@ struct readiness_setup {
     struct policy *policy; /* borrowed; it must be bound to a group */
     struct world *world;
     int n_nodes;
-    bool fencing_tokens;     /* the nodes keep fencing tokens: check that each one can */
-    bool preflight;          /* also the checks that batond does not repeat */
-    bool certificates;       /* `fact` also answers READINESS_CERTIFICATES */
-    bool etcd;               /* `fact` also answers those of etcd */
-    int self;                /* among peers: the one node that may be asked; else GROUP_NOBODY */
-    readiness_fact_fn *fact; /* NULL: there are no facts */
+    bool fencing_tokens;            /* also check that each node can store a fencing token */
+    bool preflight;                 /* include the checks that batond does not repeat */
+    bool certificates;              /* `fact` also checks certificate expiry */
+    bool etcd;                      /* `fact` also checks etcd's health */
+    int self;                       /* peer mode: the only node to check; else GROUP_NOBODY */
+    readiness_fact_fn *fact;        /* runs the built-in group-wide checks; NULL: none */
     readiness_change_fn *on_change; /* may be NULL */
     void *arg;
 };
 
 struct readiness *readiness_new(const struct readiness_setup *setup);
-/* What is being asked is cancelled. Before the policy is freed. NULL is fine. */
+/* Cancels running checks and frees them. Must be called before the policy is freed. Accepts
+ * NULL. */
 void readiness_free(struct readiness *readiness);
 
-int readiness_count(const struct readiness *readiness);
-const struct readiness_item *readiness_item(const struct readiness *readiness, int index);
+int readiness_count_checks(const struct readiness *readiness);
+const struct readiness_item *readiness_get_check_result(
+    const struct readiness *readiness, int index);
 
-/* Ask this one, where it is not being asked already. */
-void readiness_ask(struct readiness *readiness, int index);
-/* Ask all, at most so many at once on a node; of the group one at once. */
-void readiness_ask_all(struct readiness *readiness, int at_once);
+/* Starts the check at `index`, unless it is already running. */
+void readiness_run_check(struct readiness *readiness, int index);
+/* Runs all checks: at most `at_once` concurrently per node, and group checks one at a time. */
+void readiness_run_all_checks(struct readiness *readiness, int at_once);
 
-/* The fact READINESS_DRILL: the last planned move of `group` that ended well was at `drilled_ms`
- * (wall time; 0: none is known), and it is `wall_ms` now. Among peers its two moves are made by
- * hand. */
-void readiness_drill(
+/* Checks that the group had a recent drill (READINESS_DRILL), as of `wall_ms`. `drilled_ms` is the
+ * wall time of its last successful planned move, 0 if unknown. With `peers`, the advice is to make
+ * both moves manually. */
+void readiness_check_last_drill_age(
     const char *group, bool peers, int64_t drilled_ms, int64_t wall_ms,
-    struct readiness_word *word);
+    struct readiness_fact_result *result);
 
-struct readiness_sum {
-    int count, asked, ok, fail, unknown; /* ok, fail and unknown are of those that were asked */
-    int first; /* index of the first that is not ok, failed ones before unknown ones; -1: none */
-    int64_t ends_ms; /* as in struct readiness_word */
+struct readiness_summary {
+    int count, asked, ok, fail, unknown; /* numbers of checks: all, run, and run by outcome */
+    int first;       /* index of the first failed check, else of the first unknown one; -1: none */
+    int64_t ends_ms; /* certificate expiry; see struct readiness_fact_result */
 };
-struct readiness_sum readiness_sum(const struct readiness *readiness);
+struct readiness_summary readiness_summary(const struct readiness *readiness);
 
 #endif

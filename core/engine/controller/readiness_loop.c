@@ -1,23 +1,21 @@
-/* The checks of readiness, one after another all the time: is all so that a move would need? They
- * are told to the group for its records and hooks; nothing is decided by them.
+/* Runs the readiness checks in rotation, to find out whether a move would work. The results go to
+ * the group for its journal and hooks; no failover decision depends on them.
  *
- * One that says otherwise than before is asked once more before that is believed: a network
- * blinks. While a plan runs nothing is asked, so that the nodes have it for themselves.
+ * A changed result is accepted only after a second run confirms it, to ignore network glitches. No
+ * checks run during a move, so that they don't load the nodes.
  *
- * What no node is asked for is believed at once, and while it is not so it is looked up again soon:
- * whoever has just run `baton explore` waits to see it. So is a check that did not pass, once
- * its node has recovered. The facts of etcd are always looked up that often: all groups share one
- * survey. */
+ * A fact needs no confirmation, and is rechecked frequently until it passes, so that the result of
+ * `baton explore` shows soon. So is a check that did not pass, once its node has recovered. The
+ * etcd facts are always rechecked at that rate, since all groups share one query. */
 #include "base/memory.h"
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static void ready_beat(void *arg, uint64_t request, const struct world_result *result);
-static void check_again(void *arg, uint64_t request, const struct world_result *result);
+static void on_readiness_timer(void *arg, uint64_t request, const struct world_result *result);
 
-void readiness_loop_setup(struct controller *c, const struct controller_setup *setup)
+void readiness_loop_copy_settings(struct controller *c, const struct controller_setup *setup)
 {
     c->ready.every_ms = setup->ready_every_ms;
     c->ready.drilled_ms = setup->drilled_ms;
@@ -27,73 +25,60 @@ void readiness_loop_setup(struct controller *c, const struct controller_setup *s
     c->ready.etcd = setup->etcd;
 }
 
-const struct readiness *controller_readiness(const struct controller *controller)
+const struct readiness *controller_get_readiness_checks(const struct controller *controller)
 {
     return controller->ready.checks;
 }
 
-static void ready_arm(struct controller *c, int64_t delay_ms)
+static void arm_readiness_timer(struct controller *c, int64_t delay_ms)
 {
-    struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = delay_ms};
-
-    if (c->ready.timer != 0) {
-        world_cancel(c->world, c->ready.timer);
-    }
-    c->ready.timer = world_start(c->world, &wait, ready_beat, c);
+    controller_restart_timer(c, &c->ready.timer, delay_ms, on_readiness_timer);
 }
 
-static void arm_facts(struct controller *c)
-{
-    struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = READY_FACT_MS};
-
-    c->ready.fact_timer = world_start(c->world, &wait, check_again, c);
-}
-
-/* ---- What is told ------------------------------------------------------------------------ */
-
-static int count_believed(const struct controller *c, int count)
+static int count_passed_checks(const struct controller *c, int count)
 {
     int i, ok = 0;
 
     for (i = 0; i < count; i++) {
-        ok += c->ready.believed[i] == GROUP_OK;
+        ok += c->ready.confirmed[i] == GROUP_OK;
     }
     return ok;
 }
 
-static void ready_tell(struct controller *c, bool ready, int node, const char *why)
+static void send_readiness_event(struct controller *c, bool ready, int node, const char *why)
 {
-    struct group_event event = controller_event(c, GROUP_EV_READINESS);
+    struct group_event event = controller_make_event(c, GROUP_EV_READINESS);
 
     event.u.readiness.ready = ready;
     event.u.readiness.node = node;
     event.u.readiness.why = why;
-    controller_feed(c, &event, NULL);
+    controller_handle_event(c, &event, NULL);
 }
 
-static void tell_item(struct controller *c, const struct readiness_item *item, int ok, int count)
+static void report_check_result(
+    struct controller *c, const struct readiness_item *item, int ok, int count)
 {
     char why[GROUP_TEXT_MAX * 2];
 
     if (item->outcome == GROUP_OK && ok == count) {
         snprintf(why, sizeof why, "ready: all %d checks passed", count);
-        ready_tell(c, true, item->node, why);
+        send_readiness_event(c, true, item->node, why);
     } else if (item->outcome == GROUP_OK) {
         controller_log(
-            c, WORLD_INFO, item->node, "readiness", "%s again: %s; %d of %d passed", item->title,
-            item->detail, ok, count);
+            c, WORLD_INFO, item->node, "readiness",
+            "check \"%s\" passes again: %s; %d of %d passed", item->title, item->detail, ok, count);
     } else {
         snprintf(
             why, sizeof why, "check \"%s\" %s: %.120s; %d of %d passed", item->title,
             item->outcome == GROUP_FAIL ? "failed" : "has no result", item->detail, ok, count);
-        ready_tell(c, false, item->node, why);
+        send_readiness_event(c, false, item->node, why);
     }
 }
 
-/* Each was made once since the start: the first word. */
-static void tell_first(struct controller *c, int count)
+/* Reports the overall result once every check has run for the first time. */
+static void report_initial_readiness(struct controller *c, int count)
 {
-    struct readiness_sum sum = readiness_sum(c->ready.checks);
+    struct readiness_summary sum = readiness_summary(c->ready.checks);
 
     c->ready.reported = true;
     if (sum.first < 0) {
@@ -101,71 +86,68 @@ static void tell_first(struct controller *c, int count)
             c, WORLD_INFO, GROUP_NOBODY, "readiness", "ready: all %d checks passed", count);
         return;
     }
-    tell_item(c, readiness_item(c->ready.checks, sum.first), sum.ok, count);
+    report_check_result(c, readiness_get_check_result(c->ready.checks, sum.first), sum.ok, count);
 }
 
-/* ---- An answer --------------------------------------------------------------------------- */
-
-static int index_of(const struct readiness *checks, const struct readiness_item *item)
+static int find_check_index(const struct readiness *checks, const struct readiness_item *item)
 {
-    int i;
+    int i = 0;
 
-    for (i = 0; i < readiness_count(checks); i++) {
-        if (readiness_item(checks, i) == item) {
-            break;
-        }
+    while (readiness_get_check_result(checks, i) != item) {
+        i++;
     }
     return i;
 }
 
-static void on_check_changed(
+static void confirm_and_report_check_result(
     void *arg, const struct readiness_item *item, const struct readiness_item *before)
 {
     struct controller *c = arg;
     struct ready *ready = &c->ready;
-    int count = readiness_count(ready->checks), index = index_of(ready->checks, item);
-    bool sure = ready->doubt == index || readiness_is_fact(item);
+    int count = readiness_count_checks(ready->checks),
+        index = find_check_index(ready->checks, item);
+    bool sure = ready->unconfirmed == index || readiness_is_builtin_group_check(item);
 
-    ready->doubt = ready->doubt == index ? -1 : ready->doubt;
+    ready->unconfirmed = ready->unconfirmed == index ? -1 : ready->unconfirmed;
     if (!before->asked) {
-        ready->believed[index] = item->outcome;
-        if (readiness_sum(ready->checks).asked == count) {
-            tell_first(c, count);
+        ready->confirmed[index] = item->outcome;
+        if (readiness_summary(ready->checks).asked == count) {
+            report_initial_readiness(c, count);
         }
-    } else if (ready->believed[index] != item->outcome && !sure) {
-        ready->doubt = index;
-        ready_arm(c, ready->every_ms / 4 < READY_AGAIN_MS ? ready->every_ms / 4 : READY_AGAIN_MS);
-    } else if (ready->believed[index] != item->outcome) {
-        ready->believed[index] = item->outcome;
+    } else if (ready->confirmed[index] != item->outcome && !sure) {
+        ready->unconfirmed = index;
+        arm_readiness_timer(
+            c, ready->every_ms / 4 < READY_AGAIN_MS ? ready->every_ms / 4 : READY_AGAIN_MS);
+    } else if (ready->confirmed[index] != item->outcome) {
+        ready->confirmed[index] = item->outcome;
         if (ready->reported) {
-            tell_item(c, item, count_believed(c, count), count);
+            report_check_result(c, item, count_passed_checks(c, count), count);
         }
     }
 }
 
-static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word *word)
+static void run_builtin_readiness_check(
+    void *arg, enum readiness_fact fact, struct readiness_fact_result *fact_result)
 {
     struct controller *c = arg;
 
     if (fact == READINESS_DRILL) {
-        readiness_drill(
-            c->group->name, !controller_watches_all(c), c->ready.drilled_ms,
-            c->world->ops->wall_ms(c->world), word);
+        readiness_check_last_drill_age(
+            c->group->name, !controller_is_probing_all_nodes(c), c->ready.drilled_ms,
+            c->world->ops->wall_ms(c->world), fact_result);
     } else if (c->ready.fact != NULL) {
-        c->ready.fact(c->ready.fact_arg, fact, word);
+        c->ready.fact(c->ready.fact_arg, fact, fact_result);
     }
 }
 
-/* ---- Asking ------------------------------------------------------------------------------ */
-
-static bool is_busy(const struct controller *c)
+static bool is_group_busy_or_starting_up(const struct controller *c)
 {
     return group_is_busy(c->group) || c->group->phase == GROUP_SETTLING;
 }
 
-static int64_t pause_ms(const struct controller *c)
+static int64_t readiness_interval_ms(const struct controller *c)
 {
-    int64_t pause = c->ready.every_ms / readiness_count(c->ready.checks);
+    int64_t pause = c->ready.every_ms / readiness_count_checks(c->ready.checks);
 
     if (!c->ready.reported) {
         return pause < READY_FIRST_MS ? pause : READY_FIRST_MS;
@@ -173,7 +155,7 @@ static int64_t pause_ms(const struct controller *c)
     return pause > READY_LEAST_MS ? pause : READY_LEAST_MS;
 }
 
-static void ready_beat(void *arg, uint64_t request, const struct world_result *result)
+static void on_readiness_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct ready *ready = &c->ready;
@@ -181,21 +163,22 @@ static void ready_beat(void *arg, uint64_t request, const struct world_result *r
     (void)request;
     (void)result;
     ready->timer = 0;
-    if (is_busy(c)) {
-        ready_arm(c, READY_WAIT_MS);
+    if (is_group_busy_or_starting_up(c)) {
+        arm_readiness_timer(c, READY_WAIT_MS);
         return;
     }
-    ready_arm(c, pause_ms(c));
-    if (ready->doubt >= 0) {
-        readiness_ask(ready->checks, ready->doubt);
+    arm_readiness_timer(c, readiness_interval_ms(c));
+    if (ready->unconfirmed >= 0) {
+        readiness_run_check(ready->checks, ready->unconfirmed);
         return;
     }
-    readiness_ask(ready->checks, ready->next);
-    ready->next = (ready->next + 1) % readiness_count(ready->checks);
+    readiness_run_check(ready->checks, ready->next);
+    ready->next = (ready->next + 1) % readiness_count_checks(ready->checks);
 }
 
-/* Is its node well, and has recovered or come back into sight since the check was made? */
-static bool is_outdated(const struct controller *c, const struct readiness_item *item)
+/* Returns true if the check's node is healthy, and recovered or became reachable after the
+ * check. */
+static bool is_check_result_outdated(const struct controller *c, const struct readiness_item *item)
 {
     const struct group_node *node = item->node != GROUP_NOBODY ? &c->group->node[item->node] : NULL;
 
@@ -203,27 +186,29 @@ static bool is_outdated(const struct controller *c, const struct readiness_item 
            (node->state_since_ms > item->at_ms || node->status_since_ms > item->at_ms);
 }
 
-static void check_again(void *arg, uint64_t request, const struct world_result *result)
+static void on_recheck_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     int i;
 
     (void)request;
     (void)result;
-    arm_facts(c);
-    for (i = 0; i < readiness_count(c->ready.checks) && !is_busy(c); i++) {
-        const struct readiness_item *item = readiness_item(c->ready.checks, i);
+    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, on_recheck_timer, c);
+    for (i = 0; i < readiness_count_checks(c->ready.checks) && !is_group_busy_or_starting_up(c);
+         i++) {
+        const struct readiness_item *item = readiness_get_check_result(c->ready.checks, i);
         bool of_etcd = c->ready.etcd && i < READINESS_ETCD_FACTS;
 
-        if (item->asked && (of_etcd || (item->outcome != GROUP_OK &&
-                                        (readiness_is_fact(item) || is_outdated(c, item))))) {
-            readiness_ask(c->ready.checks, i);
+        if (item->asked &&
+            (of_etcd || (item->outcome != GROUP_OK && (readiness_is_builtin_group_check(item) ||
+                                                       is_check_result_outdated(c, item))))) {
+            readiness_run_check(c->ready.checks, i);
         }
     }
 }
 
-/* A drill has just ended well: no need to wait for its turn. */
-void readiness_loop_recorded(struct controller *c, const struct group_record *record)
+/* After a successful planned move, runs the "drill" check next instead of in its turn. */
+void readiness_loop_note_planned_move(struct controller *c, const struct group_record *record)
 {
     int i;
 
@@ -231,15 +216,13 @@ void readiness_loop_recorded(struct controller *c, const struct group_record *re
         (record->move_kind == (int)GROUP_MOVE_FAILBACK ||
          record->move_kind == (int)GROUP_MOVE_MANUAL)) {
         c->ready.drilled_ms = c->world->ops->wall_ms(c->world);
-        for (i = 0; c->ready.checks != NULL && i < readiness_count(c->ready.checks); i++) {
-            if (strcmp(readiness_item(c->ready.checks, i)->name, "drill") == 0) {
+        for (i = 0; c->ready.checks != NULL && i < readiness_count_checks(c->ready.checks); i++) {
+            if (strcmp(readiness_get_check_result(c->ready.checks, i)->name, "drill") == 0) {
                 c->ready.next = i;
             }
         }
     }
 }
-
-/* ---- Life -------------------------------------------------------------------------------- */
 
 void readiness_loop_start(struct controller *c)
 {
@@ -247,12 +230,12 @@ void readiness_loop_start(struct controller *c)
         .policy = c->policy,
         .world = c->world,
         .n_nodes = c->group->n_nodes,
-        .self = controller_watches_all(c) ? GROUP_NOBODY : c->first_node,
+        .self = controller_is_probing_all_nodes(c) ? GROUP_NOBODY : c->first_node,
         .fencing_tokens = c->group->fencing_tokens,
         .certificates = c->ready.certificates,
         .etcd = c->ready.etcd,
-        .fact = say_fact,
-        .on_change = on_check_changed,
+        .fact = run_builtin_readiness_check,
+        .on_change = confirm_and_report_check_result,
         .arg = c,
     };
 
@@ -260,36 +243,30 @@ void readiness_loop_start(struct controller *c)
         return;
     }
     c->ready.checks = readiness_new(&setup);
-    c->ready.believed =
-        memory_zeroed((size_t)readiness_count(c->ready.checks), sizeof c->ready.believed[0]);
+    c->ready.confirmed = memory_calloc(
+        (size_t)readiness_count_checks(c->ready.checks), sizeof c->ready.confirmed[0]);
     c->ready.next = 0;
-    c->ready.doubt = -1;
+    c->ready.unconfirmed = -1;
     c->ready.reported = false;
-    ready_arm(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
-    arm_facts(c);
-    /* At once: a certificate that has ended may be why the group never gets past settling. */
+    arm_readiness_timer(c, READY_START_MS < c->ready.every_ms ? READY_START_MS : c->ready.every_ms);
+    c->ready.fact_timer = controller_start_timer(c, READY_FACT_MS, on_recheck_timer, c);
+    /* Check certificates now: an expired one may be why the group never finishes settling. */
     if (c->ready.certificates) {
-        readiness_ask(c->ready.checks, readiness_count(c->ready.checks) - 1);
+        readiness_run_check(c->ready.checks, readiness_count_checks(c->ready.checks) - 1);
     }
 }
 
 void readiness_loop_stop(struct controller *c)
 {
-    if (c->ready.timer != 0) {
-        world_cancel(c->world, c->ready.timer);
-        c->ready.timer = 0;
-    }
-    if (c->ready.fact_timer != 0) {
-        world_cancel(c->world, c->ready.fact_timer);
-        c->ready.fact_timer = 0;
-    }
+    controller_cancel_request(c, &c->ready.timer);
+    controller_cancel_request(c, &c->ready.fact_timer);
     readiness_free(c->ready.checks);
-    memory_free(c->ready.believed);
+    memory_free(c->ready.confirmed);
     c->ready.checks = NULL;
-    c->ready.believed = NULL;
+    c->ready.confirmed = NULL;
 }
 
-void controller_ready_every(struct controller *controller, int64_t ready_every_ms)
+void controller_set_readiness_period(struct controller *controller, int64_t ready_every_ms)
 {
     if (controller->ready.every_ms == ready_every_ms) {
         return;

@@ -1,4 +1,4 @@
-/* Records on their way to the journal: in order, all of them, again where it failed. */
+/* Queues records for the journal, writes them in order, and retries failed writes. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "engine/group/memory.h"
@@ -6,177 +6,162 @@
 
 #include <string.h>
 
-static void written(void *arg, int64_t seq, const struct baton_error *failed);
+static void on_records_written(void *arg, int64_t seq, const struct baton_error *failed);
 
-void record_queue_start(struct controller *c)
+void record_queue_init(struct controller *c)
 {
-    c->ledger.ticket = memory_zeroed(1, sizeof *c->ledger.ticket);
-    c->ledger.ticket->controller = c;
+    c->journal_queue.ticket = memory_calloc(1, sizeof *c->journal_queue.ticket);
+    c->journal_queue.ticket->controller = c;
 }
 
-static bool is_start_record(const struct group_record *record)
+static bool is_record_of_started_resources(const struct group_record *record)
 {
     return record->kind == GROUP_REC_NOTE && strcmp(record->name, GROUP_NOTE_START_RECORD) == 0;
 }
 
-static void write_from(struct controller *c, int first)
+static void submit_records_to_journal(struct controller *c, int first)
 {
-    struct record_queue *ledger = &c->ledger;
+    struct record_queue *journal_queue = &c->journal_queue;
 
-    for (int i = first; i < ledger->count; i++) {
-        ledger->record[i].start_record =
-            is_start_record(&ledger->record[i]) ? c->start_record.data : NULL;
+    for (int i = first; i < journal_queue->count; i++) {
+        journal_queue->record[i].start_record =
+            is_record_of_started_resources(&journal_queue->record[i]) ? c->start_record.data : NULL;
     }
-    ledger->writing = ledger->count;
-    ledger->ticket->under_way++;
+    journal_queue->writing = journal_queue->count;
+    journal_queue->ticket->n_pending_writes++;
     c->world->ops->record(
-        c->world, c->group->name, c->group, ledger->record + first, ledger->count - first, written,
-        ledger->ticket);
+        c->world, c->group->name, c->group, journal_queue->record + first,
+        journal_queue->count - first, on_records_written, journal_queue->ticket);
 }
 
-static void write_now(struct controller *c)
+static void flush_record_queue(struct controller *c)
 {
-    if (c->ledger.writing == 0 && c->ledger.count > 0) {
-        write_from(c, 0);
+    if (c->journal_queue.writing == 0 && c->journal_queue.count > 0) {
+        submit_records_to_journal(c, 0);
     }
 }
 
-static void time_has_come(void *arg, uint64_t request, const struct world_result *result)
+static void on_record_write_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
-    c->ledger.timer = 0;
-    write_now(c);
+    c->journal_queue.timer = 0;
+    flush_record_queue(c);
 }
 
-static void stop_timer(struct controller *c)
+void record_queue_flush_or_schedule(struct controller *c)
 {
-    if (c->ledger.timer != 0) {
-        world_cancel(c->world, c->ledger.timer);
-        c->ledger.timer = 0;
+    struct record_queue *journal_queue = &c->journal_queue;
+
+    if (journal_queue->failed && journal_queue->timer != 0) {
+        return; /* wait for the retry timer */
     }
-}
-
-static void write_in(struct controller *c, int64_t delay_ms)
-{
-    struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = delay_ms};
-
-    stop_timer(c);
-    c->ledger.timer = world_start(c->world, &wait, time_has_come, c);
-}
-
-void record_queue_write(struct controller *c)
-{
-    struct record_queue *ledger = &c->ledger;
-
-    if (ledger->failed && ledger->timer != 0) {
-        return; /* until the next try */
-    }
-    if (group_awaits_journal(c->group)) {
-        stop_timer(c);
-        write_now(c);
-    } else if (ledger->timer == 0 && ledger->count > ledger->writing) {
-        write_in(c, CONTROLLER_LATER_MS);
+    if (group_is_waiting_for_journal(c->group)) {
+        controller_cancel_request(c, &journal_queue->timer);
+        flush_record_queue(c);
+    } else if (journal_queue->timer == 0 && journal_queue->count > journal_queue->writing) {
+        controller_restart_timer(
+            c, &journal_queue->timer, CONTROLLER_BATCH_MS, on_record_write_timer);
     }
 }
 
 void record_queue_add(struct controller *c, const struct group_record *record)
 {
-    struct record_queue *ledger = &c->ledger;
+    struct record_queue *journal_queue = &c->journal_queue;
 
-    if (ledger->count == ledger->size) {
-        int size = ledger->size == 0 ? 16 : ledger->size * 2;
+    if (journal_queue->count == journal_queue->size) {
+        int size = journal_queue->size == 0 ? 16 : journal_queue->size * 2;
 
-        if (size > CONTROLLER_RECORDS_MAX && !is_start_record(record)) {
+        if (size > CONTROLLER_RECORDS_MAX && !is_record_of_started_resources(record)) {
             controller_log(
                 c, WORLD_ALERT, record->node, "journal",
-                "a record is lost, %d wait already: %s: %s", ledger->count,
-                group_record_name(record->kind), record->text);
+                "a journal record was dropped because %d are already queued: %s: %s",
+                journal_queue->count, group_record_kind_name(record->kind), record->text);
             return;
         }
-        ledger->record = memory_resize(ledger->record, (size_t)size * sizeof ledger->record[0]);
-        ledger->size = size;
+        journal_queue->record =
+            memory_resize(journal_queue->record, (size_t)size * sizeof journal_queue->record[0]);
+        journal_queue->size = size;
     }
-    ledger->record[ledger->count++] = *record;
-    if (is_start_record(record)) {
+    journal_queue->record[journal_queue->count++] = *record;
+    if (is_record_of_started_resources(record)) {
         c->start_record.seq = record->seq;
     }
 }
 
-static void ledger_tell(struct controller *c, const char *why)
+static void report_journal_write(struct controller *c, const char *why)
 {
-    struct group_record news = {
+    struct group_record report = {
         .kind = GROUP_REC_WRITTEN,
         .node = GROUP_NOBODY,
         .outcome = why == NULL ? GROUP_OK : GROUP_FAIL};
 
-    text_copy(news.text, sizeof news.text, why != NULL ? why : "");
-    controller_tell(c, &news);
+    text_copy(report.text, sizeof report.text, why != NULL ? why : "");
+    controller_log_and_dispatch_record(c, &report);
 }
 
-static void not_written(struct controller *c, const struct baton_error *failed)
+static void handle_journal_write_error(struct controller *c, const struct baton_error *failed)
 {
-    struct group_event event = controller_event(c, GROUP_EV_UNRECORDED);
+    struct group_event event = controller_make_event(c, GROUP_EV_UNRECORDED);
 
-    if (!c->ledger.failed) {
+    if (!c->journal_queue.failed) {
         controller_log(c, WORLD_ALERT, GROUP_NOBODY, "journal", "%s", failed->text);
     }
-    c->ledger.failed = true;
-    c->ledger.writing = 0;
-    write_in(c, CONTROLLER_REWRITE_MS);
+    c->journal_queue.failed = true;
+    c->journal_queue.writing = 0;
+    controller_restart_timer(
+        c, &c->journal_queue.timer, CONTROLLER_REWRITE_MS, on_record_write_timer);
     event.u.recorded.why = failed->text;
-    controller_feed(c, &event, NULL);
-    ledger_tell(c, failed->text);
+    controller_handle_event(c, &event, NULL);
+    report_journal_write(c, failed->text);
 }
 
-static void written(void *arg, int64_t seq, const struct baton_error *failed)
+static void on_records_written(void *arg, int64_t seq, const struct baton_error *failed)
 {
-    struct ledger_ticket *ticket = arg;
+    struct record_ticket *ticket = arg;
     struct controller *c = ticket->controller;
-    struct record_queue *ledger;
+    struct record_queue *journal_queue;
     struct group_event event;
 
-    ticket->under_way--;
+    ticket->n_pending_writes--;
     if (c == NULL) {
-        if (ticket->under_way == 0) {
+        if (ticket->n_pending_writes == 0) {
             memory_free(ticket);
         }
         return;
     }
     if (failed != NULL) {
-        not_written(c, failed);
+        handle_journal_write_error(c, failed);
         return;
     }
-    ledger = &c->ledger;
-    ledger->failed = false;
+    journal_queue = &c->journal_queue;
+    journal_queue->failed = false;
     memmove(
-        ledger->record, ledger->record + ledger->writing,
-        (size_t)(ledger->count - ledger->writing) * sizeof ledger->record[0]);
-    ledger->count -= ledger->writing;
-    ledger->writing = 0;
-    event = controller_event(c, GROUP_EV_RECORDED);
+        journal_queue->record, journal_queue->record + journal_queue->writing,
+        (size_t)(journal_queue->count - journal_queue->writing) * sizeof journal_queue->record[0]);
+    journal_queue->count -= journal_queue->writing;
+    journal_queue->writing = 0;
+    event = controller_make_event(c, GROUP_EV_RECORDED);
     event.u.recorded.seq = seq;
-    controller_feed(c, &event, NULL);
-    record_queue_write(c);
-    ledger_tell(c, NULL);
+    controller_handle_event(c, &event, NULL);
+    record_queue_flush_or_schedule(c);
+    report_journal_write(c, NULL);
 }
 
-/* What was not given to the journal yet is given now: it is written before it closes. */
-void record_queue_stop(struct controller *c)
+/* Submits the remaining records, which the journal writes before it closes, and frees the queue. */
+void record_queue_flush_and_free(struct controller *c)
 {
-    struct record_queue *ledger = &c->ledger;
+    struct record_queue *journal_queue = &c->journal_queue;
 
-    stop_timer(c);
-    if (ledger->ticket != NULL) {
-        if (ledger->count > ledger->writing) {
-            write_from(c, ledger->writing);
-        }
-        ledger->ticket->controller = NULL;
-        if (ledger->ticket->under_way == 0) {
-            memory_free(ledger->ticket);
-        }
+    controller_cancel_request(c, &journal_queue->timer);
+    if (journal_queue->count > journal_queue->writing) {
+        submit_records_to_journal(c, journal_queue->writing);
     }
-    memory_free(ledger->record);
+    journal_queue->ticket->controller = NULL;
+    if (journal_queue->ticket->n_pending_writes == 0) {
+        memory_free(journal_queue->ticket);
+    }
+    memory_free(journal_queue->record);
 }

@@ -1,13 +1,14 @@
-/* A record as people read it: its sentence, and how bad it is. */
+/* Formats a journal record as a log message, and determines its log level. */
 #include "engine/controller/controller.h"
 
 #include <stdio.h>
 
-const char *controller_words(
-    const struct group *group, const struct group_record *record, char text[CONTROLLER_WORDS_MAX])
+const char *controller_format_journal_record(
+    const struct group *group, const struct group_record *record,
+    char text[CONTROLLER_RECORD_TEXT_MAX])
 {
     const char *node = group_node_name(group, record->node);
-    const size_t size = CONTROLLER_WORDS_MAX;
+    const size_t size = CONTROLLER_RECORD_TEXT_MAX;
 
     switch (record->kind) {
     case GROUP_REC_TRANSITION:
@@ -38,7 +39,7 @@ const char *controller_words(
     }
 }
 
-enum world_level controller_level(const struct group_record *record)
+enum world_level controller_record_log_level(const struct group_record *record)
 {
     if (record->kind == GROUP_REC_STEP_END) {
         return record->outcome == (int)GROUP_OK || record->step_kind == GROUP_STEP_POWER

@@ -1,5 +1,5 @@
-/* Probes and looks: each has a slot with its own beat. A beat that comes while the one
- * before still runs is left out, so nothing piles up. Among peers this node alone is looked at. */
+/* Schedules probes and status checks, each with its own timer and interval per node. A run is
+ * skipped if the previous one is still in progress. In peer mode only this node is probed. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "internal.h"
@@ -9,9 +9,9 @@
 
 #define HTTP_TOO_MANY_REQUESTS 429
 
-static void schedule_beat(void *arg, uint64_t request, const struct world_result *result);
+static void on_probe_timer(void *arg, uint64_t request, const struct world_result *result);
 
-static int64_t every_ms(const struct schedule_slot *slot)
+static int64_t probe_or_check_interval_ms(const struct schedule_slot *slot)
 {
     const struct policy_table *table = policy_table(slot->controller->policy);
 
@@ -19,70 +19,69 @@ static int64_t every_ms(const struct schedule_slot *slot)
                                                   : table->probe[slot->probe].every_ms;
 }
 
-static void schedule_arm(struct schedule_slot *slot, int64_t delay_ms)
+static void arm_probe_timer(struct schedule_slot *slot, int64_t delay_ms)
 {
-    struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = delay_ms};
-
     slot->expected_ms = world_now_ms(slot->controller->world) + delay_ms;
-    slot->timer = world_start(slot->controller->world, &wait, schedule_beat, slot);
+    slot->timer = controller_start_timer(slot->controller, delay_ms, on_probe_timer, slot);
 }
 
-/* The next beat still to come, on the slot's own grid; or between two where it is urgent. */
-static void arm_next(struct schedule_slot *slot)
+/* Arms the timer for a probe's next regular run, or for an immediate repeat if it is urgent. */
+static void schedule_next_probe_run(struct schedule_slot *slot)
 {
     int64_t now = world_now_ms(slot->controller->world);
-    int64_t every = every_ms(slot);
+    int64_t every = probe_or_check_interval_ms(slot);
 
     if (slot->urgent != GROUP_UNKNOWN) {
-        schedule_arm(slot, CONTROLLER_URGENT_MS);
+        arm_probe_timer(slot, CONTROLLER_URGENT_MS);
         return;
     }
     slot->due_ms += every;
     if (slot->due_ms <= now) {
         slot->due_ms = now + every - (now - slot->due_ms) % every;
     }
-    schedule_arm(slot, slot->due_ms - now);
+    arm_probe_timer(slot, slot->due_ms - now);
 }
 
-static void tell_change(
+static void report_probe_change(
     struct controller *c, int node, int probe, enum group_outcome before,
     const struct group_health *health)
 {
-    struct group_record news = {
+    struct group_record record = {
         .kind = GROUP_REC_PROBE,
         .node = node,
         .probe = probe,
         .from = (int)before,
         .to = (int)health->status};
 
-    text_copy(news.name, sizeof news.name, c->group->rules.probe[probe].name);
-    text_copy(news.text, sizeof news.text, health->detail);
-    controller_tell(c, &news);
+    text_copy(record.name, sizeof record.name, c->group->rules.probe[probe].name);
+    text_copy(record.text, sizeof record.text, health->detail);
+    controller_log_and_dispatch_record(c, &record);
 }
 
-/* The same answer ten times a second need not be told each time. Who fails is. */
-static bool is_tiresome(const struct controller *c, const struct controller_observation *seen)
+/* Returns true for repeated successful heartbeats, most of which are not reported. */
+static bool is_redundant_heartbeat(
+    const struct controller *c, const struct controller_observation *seen)
 {
     const struct group_health *health = &c->group->node[seen->node].health[seen->probe];
 
     return c->group->rules.probe[seen->probe].heartbeat && seen->outcome == GROUP_OK &&
-           health->last == GROUP_OK && health->run % CONTROLLER_BEATS_KEPT != 0;
+           health->last == GROUP_OK && health->run % CONTROLLER_HEARTBEAT_SAMPLE != 0;
 }
 
-void controller_observed(
+void controller_report_probe_result(
     struct controller *controller, const struct controller_observation *observation)
 {
     struct controller *c = controller;
-    struct group_event event = controller_event(c, GROUP_EV_OBSERVED);
+    struct group_event event = controller_make_event(c, GROUP_EV_OBSERVED);
     int node = observation->node, probe = observation->probe;
     const struct group_health *health = &c->group->node[node].health[probe];
     enum group_outcome before = health->status;
-    bool tiresome = is_tiresome(c, observation);
+    bool redundant = is_redundant_heartbeat(c, observation);
     bool journaled = health->seen_ms == 0 || observation->outcome != health->last ||
                      event.now_ms / CONTROLLER_SAMPLE_MS != health->seen_ms / CONTROLLER_SAMPLE_MS;
 
-    if (group_probe_rests(c->group, node, probe)) {
-        return; /* the node's role changed while it was asked */
+    if (group_is_probe_inactive(c->group, node, probe)) {
+        return; /* the node's role changed while the probe was running */
     }
     if (journaled) {
         c->world->ops->observe(
@@ -95,32 +94,32 @@ void controller_observed(
     event.u.observed.latency_us = observation->latency_us;
     event.u.observed.value = observation->value;
     event.u.observed.detail = observation->detail;
-    controller_take(c, &event, NULL);
-    if (!tiresome) {
-        controller_tell(
+    controller_pass_event_to_group(c, &event, NULL);
+    if (!redundant) {
+        controller_log_and_dispatch_record(
             c, &(struct group_record){.kind = GROUP_REC_OBSERVED, .node = node, .probe = probe});
     }
     if (health->status != before) {
-        tell_change(c, node, probe, before, health);
+        report_probe_change(c, node, probe, before, health);
     }
-    controller_settle(c);
+    controller_run_post_event_work(c);
 }
 
-static bool is_external(const struct schedule_slot *slot)
+static bool is_probe_fed_by_alerts(const struct schedule_slot *slot)
 {
     return slot->probe != CONTROLLER_STATUS_CHECK &&
            slot->controller->group->rules.probe[slot->probe].external;
 }
 
-static bool rests(const struct schedule_slot *slot)
+static bool is_probe_inactive(const struct schedule_slot *slot)
 {
     return slot->probe != CONTROLLER_STATUS_CHECK &&
-           group_probe_rests(slot->controller->group, slot->node, slot->probe);
+           group_is_probe_inactive(slot->controller->group, slot->node, slot->probe);
 }
 
-/* A heartbeat is missed: what else is asked of that node, or for its sake, is asked at once, so
- * that all is known when it has failed. */
-static void ask_the_others(const struct schedule_slot *slot)
+/* After a missed heartbeat, runs all other probes of that node immediately, so that their results
+ * are known by the time that the heartbeat probe fails. */
+static void run_other_probes_of_node_now(const struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
     int i;
@@ -129,13 +128,13 @@ static void ask_the_others(const struct schedule_slot *slot)
         struct schedule_slot *other = &c->slot[i];
 
         if (other->node == slot->node && other != slot && other->probe != CONTROLLER_STATUS_CHECK &&
-            !is_external(other) && !rests(other)) {
-            schedule_ask_urgently(other);
+            !is_probe_fed_by_alerts(other) && !is_probe_inactive(other)) {
+            schedule_repeat_probe_rapidly(other);
         }
     }
 }
 
-static void probe_over(
+static void handle_probe_result(
     struct schedule_slot *slot, enum group_outcome outcome, int64_t latency_us, double value,
     const char *detail)
 {
@@ -149,23 +148,25 @@ static void probe_over(
     slot->busy = false;
     slot->request = 0;
     slot->task = NULL;
-    tripwire_tend(slot, outcome);
+    tripwire_start_or_stop_watch(slot, outcome);
     if (missed) {
-        ask_the_others(slot);
+        run_other_probes_of_node_now(slot);
     }
-    controller_observed(c, &observation);
+    controller_report_probe_result(c, &observation);
 }
 
-static const char *sight(const struct group_node *n)
+static const char *service_running_state_name(const struct group_node *n)
 {
-    return n->running_seen_ms == 0 ? "unknown" : group_answer_name(n->running);
+    return n->running_seen_ms == 0 ? "unknown" : group_yes_no_unsure_name(n->running);
 }
 
-/* Who can't be looked at can't be confirmed stopped either: a failover would end on hold. */
-static void tell_doubt(struct controller *c, int node, const char *before)
+/* Logs when a node's status becomes unknown or known again. A node with an unknown status can't be
+ * confirmed stopped, so a failover would be blocked. */
+static void log_unknown_status_change(struct controller *c, int node, const char *before)
 {
     const struct group_node *n = &c->group->node[node];
-    const char *unsure = group_answer_name(GROUP_UNSURE), *now = sight(n);
+    const char *unsure = group_yes_no_unsure_name(GROUP_UNSURE),
+               *now = service_running_state_name(n);
 
     if (strcmp(before, now) != 0 && (strcmp(before, unsure) == 0 || strcmp(now, unsure) == 0)) {
         controller_log(
@@ -174,37 +175,38 @@ static void tell_doubt(struct controller *c, int node, const char *before)
     }
 }
 
-static void take_look(
+static void send_status_event(
     struct controller *c, int node, int64_t began_ms, const struct policy_result *result)
 {
-    struct group_event event = controller_event(c, GROUP_EV_STATUS);
-    const char *before = sight(&c->group->node[node]);
+    struct group_event event = controller_make_event(c, GROUP_EV_STATUS);
+    const char *before = service_running_state_name(&c->group->node[node]);
 
     event.u.status.node = node;
     event.u.status.began_ms = began_ms;
     event.u.status.status = result->status;
     event.u.status.detail = result->detail;
-    controller_take(c, &event, NULL);
-    tell_doubt(c, node, before);
-    controller_settle(c);
+    controller_pass_event_to_group(c, &event, NULL);
+    log_unknown_status_change(c, node, before);
+    controller_run_post_event_work(c);
 }
 
-/* The journal gets only the changes of a status check. */
-static void keep_look(struct schedule_slot *slot, const struct policy_result *result)
+/* Journals the result of a status check, but only if its outcome has changed. */
+static void journal_status_change(struct schedule_slot *slot, const struct policy_result *result)
 {
     struct controller *c = slot->controller;
 
-    if (slot->kept && slot->kept_outcome == result->outcome) {
+    if (slot->kept && slot->journaled_outcome == result->outcome) {
         return;
     }
     slot->kept = true;
-    slot->kept_outcome = result->outcome;
+    slot->journaled_outcome = result->outcome;
     c->world->ops->observe(
         c->world, c->group->name, c->group->node[slot->node].name, CONTROLLER_STATUS_NAME,
         result->outcome, result->latency_us, result->detail);
 }
 
-static void look_over(struct schedule_slot *slot, const struct policy_result *result)
+static void handle_status_check_result(
+    struct schedule_slot *slot, const struct policy_result *result)
 {
     struct controller *c = slot->controller;
     bool again = slot->again;
@@ -212,100 +214,95 @@ static void look_over(struct schedule_slot *slot, const struct policy_result *re
     slot->busy = slot->again = false;
     slot->request = 0;
     slot->task = NULL;
-    keep_look(slot, result);
-    take_look(c, slot->node, slot->began_ms, result);
+    journal_status_change(slot, result);
+    send_status_event(c, slot->node, slot->began_ms, result);
     if (again) {
-        schedule_look_now(c, slot->node);
+        schedule_status_check_now(c, slot->node);
     }
 }
 
-static void task_over(void *arg, const struct policy_result *result)
+static void on_lua_probe_or_check_done(void *arg, const struct policy_result *result)
 {
     struct schedule_slot *slot = arg;
     struct controller *c = slot->controller;
 
     if (result->broken) {
-        evaluate_broken(c, slot->node, result->detail);
+        evaluate_report_policy_error(c, slot->node, result->detail);
     }
     if (slot->probe == CONTROLLER_STATUS_CHECK) {
-        look_over(slot, result);
+        handle_status_check_result(slot, result);
     } else {
-        probe_over(slot, result->outcome, result->latency_us, result->value, result->detail);
+        handle_probe_result(
+            slot, result->outcome, result->latency_us, result->value, result->detail);
     }
 }
 
-/* ---- Slow answers ----
- * A busy node may need longer than a probe's timeout even to accept the connection. A longer
+/* ---- Slow replies ----
+ * A busy node may need longer than a probe's timeout even to accept the connection, but a longer
  * timeout would delay every failover. So after the first timeout, a second request runs beside the
- * regular ones until those have failed `fall` times. If it passes, the timeout follows the latency.
- */
+ * regular ones until those have failed `fall` times. If it passes, the timeout adapts to the
+ * latency. */
 
-static void request_over(void *arg, uint64_t request, const struct world_result *result);
+static void on_probe_request_done(void *arg, uint64_t request, const struct world_result *result);
 
-/* 0 for a probe that makes no connection. */
-static int64_t slow_timeout_ms(const struct schedule_slot *slot)
+/* Returns the extended timeout for a slow server, or 0 for a probe that makes no connection. */
+static int64_t timeout_for_slow_server_ms(const struct schedule_slot *slot)
 {
     const struct group_probe_rules *rules = slot->controller->group->rules.probe;
 
-    return slot->probe != CONTROLLER_STATUS_CHECK && rules[slot->probe].patience_ms > 0
-               ? (rules[slot->probe].fall - 1) * every_ms(slot)
+    return slot->probe != CONTROLLER_STATUS_CHECK && rules[slot->probe].response_timeout_ms > 0
+               ? (rules[slot->probe].fall - 1) * probe_or_check_interval_ms(slot)
                : 0;
 }
 
-static int64_t extend_timeout_ms(const struct schedule_slot *slot, int64_t timeout_ms)
+static int64_t extend_probe_timeout_ms(const struct schedule_slot *slot, int64_t timeout_ms)
 {
-    int64_t max_ms = slow_timeout_ms(slot);
+    int64_t max_ms = timeout_for_slow_server_ms(slot);
     int64_t wanted_ms = 2 * slot->latency_ms < max_ms ? 2 * slot->latency_ms : max_ms;
 
     return wanted_ms > timeout_ms ? wanted_ms : timeout_ms;
 }
 
-static void cancel_request(struct schedule_slot *slot, uint64_t *request)
-{
-    if (*request != 0) {
-        world_cancel(slot->controller->world, *request);
-        *request = 0;
-    }
-}
-
-static void slow_request_over(void *arg, uint64_t request, const struct world_result *result)
+static void on_long_timeout_probe_done(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct schedule_slot *slot = arg;
 
     slot->slow_request = 0;
     if (result->outcome == WORLD_OK) {
-        cancel_request(slot, &slot->request);
-        request_over(slot, request, result);
+        controller_cancel_request(slot->controller, &slot->request);
+        on_probe_request_done(slot, request, result);
     }
 }
 
-static void track_latency(struct schedule_slot *slot, const struct world_result *result)
+static void track_latency_and_retry_slow_probe(
+    struct schedule_slot *slot, const struct world_result *result)
 {
     struct controller *c = slot->controller;
     int64_t timeout_ms = policy_table(c->policy)->probe[slot->probe].timeout_ms;
-    /* A real timer may end a millisecond early. */
+    /* A real timer may fire a millisecond early. */
     bool timed_out =
         result->outcome == WORLD_FAIL && world_now_ms(c->world) - slot->began_ms >= timeout_ms - 1;
     const struct group_health *health = &c->group->node[slot->node].health[slot->probe];
 
     slot->latency_ms = result->outcome == WORLD_OK ? result->latency_us / 1000 : 0;
     if (!timed_out) {
-        cancel_request(slot, &slot->slow_request); /* Its answer would be older than this one. */
+        controller_cancel_request(c, &slot->slow_request); /* the slow repeat is now outdated */
     } else if (
         slot->slow_request == 0 && health->last != GROUP_FAIL &&
-        slow_timeout_ms(slot) > timeout_ms) {
-        struct world_request request = policy_probe_request(c->policy, slot->probe, slot->node);
+        timeout_for_slow_server_ms(slot) > timeout_ms) {
+        struct world_request request = policy_get_probe_request(c->policy, slot->probe, slot->node);
 
-        request.timeout_ms = slow_timeout_ms(slot);
-        slot->slow_request = world_start(c->world, &request, slow_request_over, slot);
+        request.timeout_ms = timeout_for_slow_server_ms(slot);
+        slot->slow_request =
+            world_start_io_request(c->world, &request, on_long_timeout_probe_done, slot);
     }
 }
 
-/* ---- Requests ---- */
-
-static void request_over(void *arg, uint64_t request, const struct world_result *result)
+static void on_probe_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
-    bool has_code = result->outcome == WORLD_FAIL && result->code > 1; /* 1 says only "no" */
+    /* a probe's exit code is reported only above 1, which is just a generic failure */
+    bool has_code = result->outcome == WORLD_FAIL && result->code > 1;
     struct policy_result seen = {
         .outcome = (enum group_outcome)result->outcome,
         .latency_us = result->latency_us,
@@ -314,125 +311,129 @@ static void request_over(void *arg, uint64_t request, const struct world_result 
     };
 
     (void)request;
-    if (result->code == HTTP_TOO_MANY_REQUESTS) { /* "Try later": the service works. */
+    if (result->code == HTTP_TOO_MANY_REQUESTS) { /* rate limiting shows that the service works */
         seen.outcome = GROUP_OK;
     }
-    if (slow_timeout_ms(arg) > 0) {
-        track_latency(arg, result);
+    if (timeout_for_slow_server_ms(arg) > 0) {
+        track_latency_and_retry_slow_probe(arg, result);
     }
-    task_over(arg, &seen);
+    on_lua_probe_or_check_done(arg, &seen);
 }
 
-static void schedule_ask(struct schedule_slot *slot, bool periodic)
+static void schedule_run_probe_or_check(struct schedule_slot *slot, bool periodic)
 {
     struct controller *c = slot->controller;
     const struct policy_table *table = policy_table(c->policy);
-    bool look = slot->probe == CONTROLLER_STATUS_CHECK;
+    bool is_status_check = slot->probe == CONTROLLER_STATUS_CHECK;
     struct world_request request;
     int64_t timeout_ms =
-        look ? table->rules.status_deadline_ms : table->probe[slot->probe].timeout_ms;
+        is_status_check ? table->rules.status_deadline_ms : table->probe[slot->probe].timeout_ms;
     struct baton_error error;
 
     slot->busy = slot->asked = true;
     slot->began_ms = world_now_ms(c->world);
-    if (!look && !table->probe[slot->probe].scripted) {
-        request = policy_probe_request(c->policy, slot->probe, slot->node);
-        request.timeout_ms = extend_timeout_ms(slot, timeout_ms);
-        slot->request = world_start(c->world, &request, request_over, slot);
+    if (!is_status_check && !table->probe[slot->probe].scripted) {
+        request = policy_get_probe_request(c->policy, slot->probe, slot->node);
+        request.timeout_ms = extend_probe_timeout_ms(slot, timeout_ms);
+        slot->request = world_start_io_request(c->world, &request, on_probe_request_done, slot);
         return;
     }
-    slot->task = policy_run(
-        c->policy, look ? POLICY_STATUS : POLICY_PROBE, look ? periodic : slot->probe, slot->node,
-        slot->began_ms + timeout_ms, task_over, slot, &error);
+    slot->task = policy_start_task(
+        c->policy, is_status_check ? POLICY_STATUS : POLICY_PROBE,
+        is_status_check ? periodic : slot->probe, slot->node, slot->began_ms + timeout_ms,
+        on_lua_probe_or_check_done, slot, &error);
     if (slot->task == NULL) {
         slot->busy = false;
         controller_log(c, WORLD_WARNING, slot->node, "probe", "%s", error.text);
     }
 }
 
-/* What was told has expired; or, at the start, the journal remembers an alarm. */
-static void recall_external(struct schedule_slot *slot)
+/* Expires a probe result that came from an external alarm, or at startup restores the alarm. */
+static void expire_or_restore_alert_result(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
     const struct group_health *health = &c->group->node[slot->node].health[slot->probe];
 
-    if (health->last == GROUP_UNKNOWN && group_alert_of(c->group, slot->node) != NULL) {
-        schedule_external(c, slot->node, slot->probe);
-        probe_over(slot, GROUP_FAIL, 0, 0, "down, as reported before the restart");
+    if (health->last == GROUP_UNKNOWN && group_find_open_alert(c->group, slot->node) != NULL) {
+        schedule_alert_expiry(c, slot->node, slot->probe);
+        handle_probe_result(
+            slot, GROUP_FAIL, 0, 0,
+            "an alarm from before batond's restart reports this node as down");
     } else if (health->last != GROUP_UNKNOWN) {
-        probe_over(slot, GROUP_UNKNOWN, 0, 0, "no report for too long");
+        handle_probe_result(
+            slot, GROUP_UNKNOWN, 0, 0, "the last report from the monitoring system has expired");
     }
 }
 
-/* A beat comes late where this process stood still: suspended, stopped, or without processor
- * time. Once is told of it, by the first one. */
-static void notice_stall(struct schedule_slot *slot)
+/* Detects from a late timer that this process was suspended, stopped or starved of CPU time. Only
+ * the first late timer reports the stall to the group. */
+static void detect_process_stall(struct schedule_slot *slot)
 {
     struct controller *c = slot->controller;
-    struct group_event event = controller_event(c, GROUP_EV_AWOKE);
+    struct group_event event = controller_make_event(c, GROUP_EV_AWOKE);
 
     event.u.awoke.stalled_ms = event.now_ms - slot->expected_ms;
     if (event.u.awoke.stalled_ms >= CONTROLLER_STALL_MS && slot->expected_ms >= c->awoke_ms) {
         c->awoke_ms = event.now_ms;
-        controller_feed(c, &event, NULL);
+        controller_handle_event(c, &event, NULL);
     }
 }
 
-/* What was urgent to know is known: it was not so, or often enough to count. Or nobody asks. */
-static bool is_settled(const struct schedule_slot *slot)
+/* Returns true if urgent repeats can stop: the outcome is confirmed or refuted, or the probe is
+ * inactive. */
+static bool can_stop_rapid_probe_repeats(const struct schedule_slot *slot)
 {
     const struct group *group = slot->controller->group;
     const struct group_health *health = &group->node[slot->node].health[slot->probe];
 
-    return rests(slot) || (slot->asked && !slot->busy &&
-                           (health->last != slot->urgent || health->status == slot->urgent));
+    return is_probe_inactive(slot) ||
+           (slot->asked && !slot->busy &&
+            (health->last != slot->urgent || health->status == slot->urgent));
 }
 
-static void schedule_beat(void *arg, uint64_t request, const struct world_result *result)
+static void on_probe_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct schedule_slot *slot = arg;
 
     (void)request;
     (void)result;
     slot->timer = 0;
-    if (is_external(slot)) {
-        recall_external(slot);
+    if (is_probe_fed_by_alerts(slot)) {
+        expire_or_restore_alert_result(slot);
         return;
     }
-    notice_stall(slot);
-    if (slot->urgent != GROUP_UNKNOWN && is_settled(slot)) {
+    detect_process_stall(slot);
+    if (slot->urgent != GROUP_UNKNOWN && can_stop_rapid_probe_repeats(slot)) {
         slot->urgent = GROUP_UNKNOWN;
-        arm_next(slot);
+        schedule_next_probe_run(slot);
         return;
     }
-    arm_next(slot);
-    if (!slot->busy && !rests(slot)) {
-        schedule_ask(slot, true);
+    schedule_next_probe_run(slot);
+    if (!slot->busy && !is_probe_inactive(slot)) {
+        schedule_run_probe_or_check(slot, true);
     }
 }
 
-void schedule_ask_urgently(struct schedule_slot *slot)
+void schedule_repeat_probe_rapidly(struct schedule_slot *slot)
 {
-    struct controller *c = slot->controller;
-
-    if (slot->timer != 0) {
-        world_cancel(c->world, slot->timer);
-    }
+    controller_cancel_request(slot->controller, &slot->timer);
     if (slot->urgent == GROUP_UNKNOWN) {
-        slot->due_ms -= every_ms(slot); /* the beat that is taken away comes again */
+        /* keep the probe's cancelled regular run due */
+        slot->due_ms -= probe_or_check_interval_ms(slot);
     }
     slot->urgent = GROUP_FAIL;
     slot->asked = false;
-    schedule_arm(slot, 0);
+    arm_probe_timer(slot, 0);
 }
 
-enum baton_err controller_announce(struct controller *controller, struct baton_error *error)
+enum baton_err controller_announce_address(struct controller *controller, struct baton_error *error)
 {
     struct controller *c = controller;
     int owner = c->group->owner, i;
 
     if (owner < 0) {
-        return baton_fail(error, BATON_REFUSED, "nobody owns the group, so nobody has the address");
+        return baton_fail(
+            error, BATON_REFUSED, "there is no active node, so no node has the floating address");
     }
     for (i = 0; i < c->n_slots; i++) {
         struct schedule_slot *slot = &c->slot[i];
@@ -440,20 +441,22 @@ enum baton_err controller_announce(struct controller *controller, struct baton_e
         if (slot->node == owner && slot->probe != CONTROLLER_STATUS_CHECK &&
             strcmp(c->group->rules.probe[slot->probe].name, CONTROLLER_ANNOUNCED) == 0) {
             if (!slot->busy) {
-                schedule_ask_urgently(slot);
+                schedule_repeat_probe_rapidly(slot);
             }
             return BATON_OK;
         }
     }
     return baton_fail(
         error, BATON_REFUSED,
-        "its policy has no probe \"" CONTROLLER_ANNOUNCED
-        "\" that does it: see floating_ip.announced "
-        "in baton-policy(7)%s",
-        !controller_watches(c, owner) ? "; or ask the Baton of the node that has the address" : "");
+        "the policy has no probe \"" CONTROLLER_ANNOUNCED
+        "\" to announce the address: see floating_ip.announce_probe "
+        "in baton-lua(7)%s",
+        !controller_is_probing_node(c, owner)
+            ? "; or run this command on the node that has the address"
+            : "");
 }
 
-void schedule_look_now(struct controller *c, int node)
+void schedule_status_check_now(struct controller *c, int node)
 {
     int i;
 
@@ -464,14 +467,14 @@ void schedule_look_now(struct controller *c, int node)
             continue;
         }
         if (slot->busy) {
-            slot->again = true; /* what it sees may be older than what is asked now */
+            slot->again = true; /* the running check may predate this request, so repeat it */
         } else {
-            schedule_ask(slot, false);
+            schedule_run_probe_or_check(slot, false);
         }
     }
 }
 
-void schedule_external(struct controller *c, int node, int probe)
+void schedule_alert_expiry(struct controller *c, int node, int probe)
 {
     int i;
 
@@ -479,15 +482,13 @@ void schedule_external(struct controller *c, int node, int probe)
         struct schedule_slot *slot = &c->slot[i];
 
         if (slot->node == node && slot->probe == probe) {
-            if (slot->timer != 0) {
-                world_cancel(c->world, slot->timer);
-            }
-            schedule_arm(slot, policy_table(c->policy)->probe[probe].expires_ms);
+            controller_cancel_request(c, &slot->timer);
+            arm_probe_timer(slot, policy_table(c->policy)->probe[probe].expires_ms);
         }
     }
 }
 
-void schedule_start(struct controller *c)
+void schedule_start_probes(struct controller *c)
 {
     int n_probes = c->group->rules.n_probes;
     int first = c->first_node, end = c->end_node;
@@ -495,7 +496,7 @@ void schedule_start(struct controller *c)
     int node, probe, i = 0;
 
     c->n_slots = (end - first) * (n_probes + 1);
-    c->slot = memory_zeroed((size_t)c->n_slots, sizeof c->slot[0]);
+    c->slot = memory_calloc((size_t)c->n_slots, sizeof c->slot[0]);
     for (node = first; node < end; node++) {
         for (probe = CONTROLLER_STATUS_CHECK; probe < n_probes; probe++) {
             struct schedule_slot *slot = &c->slot[i++];
@@ -503,47 +504,46 @@ void schedule_start(struct controller *c)
             slot->controller = c;
             slot->node = node;
             slot->probe = probe;
-            slot->due_ms = now - (int64_t)(c->phase * (double)every_ms(slot));
-            if (is_external(slot) && c->group->node[node].health[probe].last != GROUP_UNKNOWN) {
-                schedule_arm(
-                    slot, policy_table(c->policy)->probe[probe].expires_ms); /* after a reload */
+            slot->due_ms = now - (int64_t)(c->phase * (double)probe_or_check_interval_ms(slot));
+            if (is_probe_fed_by_alerts(slot) &&
+                c->group->node[node].health[probe].last != GROUP_UNKNOWN) {
+                /* expiry timer for an alarm from before the reload */
+                arm_probe_timer(slot, policy_table(c->policy)->probe[probe].expires_ms);
             } else {
-                /* What is well is soon known; what fails has its time. */
+                /* Confirm a passing probe quickly; a failing one keeps its interval. */
                 slot->urgent = probe != CONTROLLER_STATUS_CHECK ? GROUP_OK : GROUP_UNKNOWN;
-                schedule_arm(slot, c->delay_ms);
+                arm_probe_timer(slot, c->delay_ms);
             }
         }
     }
-    c->delay_ms = 0; /* a reload finds all at work */
+    c->delay_ms = 0; /* there is no initial delay after a reload */
 }
 
-/* A server waits for its clients when it stops, for the silent one of a tripwire, too. */
-void schedule_let_go(struct controller *c, int node)
+/* Closes the idle connections that watch a node's service: a stopping server waits for them. */
+void schedule_close_watch_connections(struct controller *c, int node)
 {
     int i;
 
     for (i = 0; i < c->n_slots; i++) {
         if (c->slot[i].node == node) {
-            tripwire_cut(&c->slot[i]);
+            controller_cancel_request(c, &c->slot[i].wire);
         }
     }
 }
 
-void schedule_stop(struct controller *c)
+void schedule_stop_probes(struct controller *c)
 {
     int i;
 
     for (i = 0; i < c->n_slots; i++) {
         struct schedule_slot *slot = &c->slot[i];
 
-        if (slot->timer != 0) {
-            world_cancel(c->world, slot->timer);
-        }
-        cancel_request(slot, &slot->request);
-        cancel_request(slot, &slot->slow_request);
-        tripwire_cut(slot);
+        controller_cancel_request(c, &slot->timer);
+        controller_cancel_request(c, &slot->request);
+        controller_cancel_request(c, &slot->slow_request);
+        controller_cancel_request(c, &slot->wire);
         if (slot->task != NULL) {
-            policy_cancel(slot->task);
+            policy_cancel_task(slot->task);
         }
     }
     memory_free(c->slot);

@@ -1,10 +1,10 @@
-/* Whether clients are served: the one rule behind the headline, the metrics, "down" and "up".
+/* Determines whether clients are served. The headline, the metrics, "down" and "up" all use this.
  *
  * The evidence about a node is its status, the state of each resource, and the probes of its
- * requirements and of the service. Evidence that is missing, old or contradictory leaves a doubt.
- * A failure proves an outage only if the node still answers, because otherwise the controller may
- * be the only one that is cut off. A node is as good as its worst evidence, and the group is as
- * good as its best node. No decision depends on this file. */
+ * requirements and of the service. Missing, old or contradictory evidence gives SERVICE_IN_DOUBT. A
+ * failure proves an outage only if the node still responds, because otherwise only the controller
+ * may be cut off. A node gets the level of its worst evidence, and the group that of its best node.
+ * No decision depends on this file. */
 #include "base/date.h"
 #include "base/text.h"
 #include "internal.h"
@@ -15,7 +15,7 @@
 
 #define OVERDUE_MS 6000 /* a probe that has not passed for this long is no evidence of service */
 
-/* Of equally bad findings the first is kept, so causes are checked before their effects. */
+/* Records a problem of the service if it is the worst so far; so check causes before effects. */
 __attribute__((format(printf, 3, 4))) static void add_finding(
     struct controller_service *service, enum controller_service_level level, const char *format,
     ...)
@@ -27,19 +27,18 @@ __attribute__((format(printf, 3, 4))) static void add_finding(
         va_start(args, format);
         vsnprintf(service->why, sizeof service->why, format, args);
         va_end(args);
-        text_mend(service->why);
+        text_repair_utf8(service->why);
     }
 }
 
-/* ---- Probes ---- */
-
-/* Are there probes that connect to the service as a client does, and did all of them just pass? */
-static bool answers_clients(const struct group *g, const struct group_node *n)
+/* Returns true if some probes connect to the service as a client does, and all just passed. */
+static bool do_client_probes_pass(const struct group *g, const struct group_node *n)
 {
     bool passed = false;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (g->rules.probe[i].own && g->rules.probe[i].patience_ms > 0 && !n->health[i].resting) {
+        if (g->rules.probe[i].own && g->rules.probe[i].response_timeout_ms > 0 &&
+            !n->health[i].resting) {
             if (n->health[i].last != GROUP_OK) {
                 return false;
             }
@@ -49,8 +48,8 @@ static bool answers_clients(const struct group *g, const struct group_node *n)
     return passed;
 }
 
-/* For how long the probe has been tried without passing. */
-static int64_t overdue_ms(const struct controller *c, int node, int probe)
+/* Returns for how long the probe has been running or retried without passing. */
+static int64_t probe_overdue_ms(const struct controller *c, int node, int probe)
 {
     const struct group_health *health = &c->group->node[node].health[probe];
     int64_t ms =
@@ -64,22 +63,23 @@ static int64_t overdue_ms(const struct controller *c, int node, int probe)
     return ms;
 }
 
-static void check_probe(const struct controller *c, int probe, struct controller_service *service)
+static void assess_probe_result(
+    const struct controller *c, int probe, struct controller_service *service)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[service->node];
     const struct group_probe_rules *rules = &g->rules.probe[probe];
     const struct group_health *health = &n->health[probe];
     const char *kind = rules->needed ? "requirement" : "probe";
-    bool overdue = overdue_ms(c, service->node, probe) >= OVERDUE_MS;
+    bool overdue = probe_overdue_ms(c, service->node, probe) >= OVERDUE_MS;
 
     if (health->status == GROUP_FAIL
             ? health->last != GROUP_OK
             : health->last == GROUP_FAIL && (health->status != GROUP_OK || overdue)) {
-        /* If the node stays Active, the policy knows that the probe may be wrong. */
+        /* If the policy keeps the node Active, it considers the failed probe unreliable. */
         bool counts = health->status == GROUP_FAIL && (rules->needed || n->state != FSM_ACTIVE);
         bool reached = !n->managed || (!n->stranger && n->heard_ms >= health->since_ms &&
-                                       group_node_answers(g, service->node));
+                                       group_is_node_reachable(g, service->node));
 
         add_finding(
             service,
@@ -89,7 +89,8 @@ static void check_probe(const struct controller *c, int probe, struct controller
             "On %s, the %s %s fails: %s", n->name, kind, rules->name, health->detail);
     } else if (health->last == GROUP_UNKNOWN && health->run > 0) {
         /* A broken login, to the node or to an API of the service, does not affect clients. */
-        if (overdue && !(answers_clients(g, n) && (rules->own || n->running == GROUP_UNSURE))) {
+        if (overdue &&
+            !(do_client_probes_pass(g, n) && (rules->own || n->running == GROUP_UNSURE))) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "On %s, the %s %s can't be checked: %s", n->name, kind,
                 rules->name, health->detail);
@@ -101,7 +102,7 @@ static void check_probe(const struct controller *c, int probe, struct controller
     }
 }
 
-static void check_probes(
+static void assess_probe_results(
     const struct controller *c, bool requirements, struct controller_service *service)
 {
     const struct group *g = c->group;
@@ -109,14 +110,15 @@ static void check_probes(
     for (int i = 0; i < g->rules.n_probes; i++) {
         if ((requirements ? g->rules.probe[i].needed : g->rules.probe[i].own) &&
             !g->node[service->node].health[i].resting) {
-            check_probe(c, i, service);
+            assess_probe_result(c, i, service);
         }
     }
 }
 
-/* These probes of lua/defaults.lua test the paths to the node and to its floating address, and the
- * node's own disk. Clients may have another path, and the service may not need that disk. */
-static void check_indirect_probes(const struct group *g, struct controller_service *service)
+/* Checks the probes of lua/defaults.lua that test the network paths and the node's own disk. A
+ * failure is only a doubt: clients may use another path, and the service may not need that disk. */
+static void assess_network_and_disk_probes(
+    const struct group *g, struct controller_service *service)
 {
     const struct group_node *n = &g->node[service->node];
 
@@ -133,13 +135,12 @@ static void check_indirect_probes(const struct group *g, struct controller_servi
     }
 }
 
-/* ---- Resources ---- */
-
-/* May clients be served although this resource does not run? */
-static bool may_serve_without(const struct group *g, const struct group_node *n, int resource)
+/* Returns true if clients may be served although this resource is not running. */
+static bool may_serve_without_resource(
+    const struct group *g, const struct group_node *n, int resource)
 {
     if (!g->rules.resource[resource].address) {
-        return n->listener[0] != '\0' || (n->running == GROUP_YES && answers_clients(g, n));
+        return n->listener[0] != '\0' || (n->running == GROUP_YES && do_client_probes_pass(g, n));
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (g->rules.resource[i].address && n->resource[i].status.state == GROUP_RESOURCE_RUNNING) {
@@ -149,17 +150,19 @@ static bool may_serve_without(const struct group *g, const struct group_node *n,
     return false;
 }
 
-static void check_resource(const struct controller *c, int i, struct controller_service *service)
+static void assess_resource_state(
+    const struct controller *c, int i, struct controller_service *service)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[service->node];
-    const struct group_start_failure *failure = controller_start_failure(c, service->node);
+    const struct group_start_failure *failure = controller_last_failed_start(c, service->node);
     const char *name = g->rules.resource[i].name;
     const char *detail = controller_resource_detail(c, service->node, i);
     const char *colon = detail[0] != '\0' ? ": " : "";
     enum group_resource_state state = n->resource[i].shown;
     enum controller_service_level level =
-        n->running == GROUP_UNSURE || may_serve_without(g, n, i) ? SERVICE_IN_DOUBT : SERVICE_DOWN;
+        n->running == GROUP_UNSURE || may_serve_without_resource(g, n, i) ? SERVICE_IN_DOUBT
+                                                                          : SERVICE_DOWN;
     char span[64];
 
     if (state == GROUP_RESOURCE_UNKNOWN) {
@@ -170,7 +173,8 @@ static void check_resource(const struct controller *c, int i, struct controller_
         add_finding(
             service, level, "On %s, %s has been %s for %s", n->name, name,
             group_resource_state_name(state),
-            date_span((g->now_ms - n->resource[i].since_ms) / 1000 * 1000, span, sizeof span));
+            date_format_duration(
+                (g->now_ms - n->resource[i].since_ms) / 1000 * 1000, span, sizeof span));
     } else if (failure != NULL) {
         add_finding(
             service, level, "On %s, \"%s\" failed: %s", n->name, failure->step, failure->error);
@@ -181,18 +185,23 @@ static void check_resource(const struct controller *c, int i, struct controller_
     }
 }
 
-/* ---- Nodes ---- */
-
-static void check_node(const struct controller *c, int node, struct controller_service *service)
+static void assess_service_on_node(
+    const struct controller *c, int node, struct controller_service *service)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[node];
 
     *service = (struct controller_service){.level = SERVICE_UP, .node = node};
-    if (n->running == GROUP_UNSURE && n->managed && group_is_clear(n)) {
+    if (!n->managed && g->blocked == GROUP_BLOCKED_EPOCH) {
+        add_finding(
+            service, SERVICE_IN_DOUBT, "The status of %s may come from an old copy of etcd",
+            n->name);
+        return;
+    }
+    if (n->running == GROUP_UNSURE && n->managed && group_is_confirmed_stopped(n)) {
         add_finding(service, SERVICE_DOWN, "%s is confirmed stopped", n->name);
-    } else if (n->running == GROUP_UNSURE && !answers_clients(g, n)) {
-        if (n->state == FSM_ACTIVE || group_node_answers(g, node)) {
+    } else if (n->running == GROUP_UNSURE && !do_client_probes_pass(g, n)) {
+        if (n->state == FSM_ACTIVE || group_is_node_reachable(g, node)) {
             add_finding(
                 service, SERVICE_IN_DOUBT, "The status of %s is unknown: %s", n->name,
                 n->status_why);
@@ -200,24 +209,25 @@ static void check_node(const struct controller *c, int node, struct controller_s
             add_finding(service, SERVICE_UNREACHABLE, "%s does not answer", n->name);
         }
     }
-    check_probes(c, true, service);
+    assess_probe_results(c, true, service);
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (n->resource[i].shown != GROUP_RESOURCE_RUNNING &&
             n->resource[i].shown != GROUP_RESOURCE_PENDING) {
-            check_resource(c, i, service);
+            assess_resource_state(c, i, service);
         }
     }
-    check_probes(c, false, service);
-    check_indirect_probes(g, service);
+    assess_probe_results(c, false, service);
+    assess_network_and_disk_probes(g, service);
 }
 
-void controller_service(const struct controller *controller, struct controller_service *out)
+void controller_assess_service_health(
+    const struct controller *controller, struct controller_service *out)
 {
     const struct group *g = controller->group;
     struct controller_service other;
 
     if (g->owner >= 0) {
-        check_node(controller, g->owner, out);
+        assess_service_on_node(controller, g->owner, out);
     } else {
         /* batond pauses a group whose active node was removed from the configuration. */
         *out = (struct controller_service){g->paused ? SERVICE_UNREACHABLE : SERVICE_DOWN,
@@ -227,12 +237,12 @@ void controller_service(const struct controller *controller, struct controller_s
         enum group_answer runs = g->node[i].running;
 
         if (i != g->owner && (runs == GROUP_YES || (runs == GROUP_UNSURE && g->owner < 0))) {
-            check_node(controller, i, &other);
+            assess_service_on_node(controller, i, &other);
             *out = other.level < out->level ? other : *out;
         } else if (
             i != g->owner && runs == GROUP_UNSURE && out->level == SERVICE_DOWN &&
-            (g->paused || !group_is_clear(&g->node[i]))) {
-            out->level = SERVICE_UNREACHABLE; /* A person may have started it on that node. */
+            (g->paused || !group_is_confirmed_stopped(&g->node[i]))) {
+            out->level = SERVICE_UNREACHABLE; /* an operator may have started it on this node */
         }
     }
 }

@@ -10,33 +10,33 @@
 #define FAILING_OVER FSM_BIT(FSM_FAILING_OVER)
 #define FAILING_BACK FSM_BIT(FSM_FAILING_BACK)
 
-/* The whole truth. Numbers are stable and leave gaps; no two rows open from one state on
- * one event under the same facts (tests/unit/engine/fsm/test_fsm.c tries every combination). */
+/* All transitions of the state machine. Row numbers are stable and have gaps. No two rows match the
+ * same state, event and facts; tests/unit/engine/fsm/test_fsm.c tries every combination. */
 static const struct fsm_row rows[] = {
     /* clang-format off */
-    /* id  from                    on             needs                                  bars           to                 why */
-    { 10, UNKNOWN,                 FSM_HEALTHY,       0,                                     FSM_OWNS_GROUP,     FSM_STANDBY,       "first seen: fit and not serving" },
-    { 12, UNKNOWN,                 FSM_UNHEALTHY,     0,                                     FSM_OWNS_GROUP,     FSM_DEGRADED,      "first seen: not healthy" },
-    { 14, UNKNOWN,                 FSM_ADOPTED,   FSM_OWNS_GROUP | FSM_VERIFIED,              0,             FSM_ACTIVE,        "it serves already: the active node is taken as found" },
-    { 16, UNKNOWN,                 FSM_ADOPTED,   FSM_OWNS_GROUP,                             FSM_VERIFIED,  FSM_DEGRADED,      "the record names it as active node, but it is not seen to serve" },
-    { 18, UNKNOWN,                 FSM_RESUMED,   FSM_OWNS_GROUP,                             FSM_PLANNED_BACK, FSM_FAILING_OVER, "a failover to it was interrupted after the grant and goes on" },
-    { 20, UNKNOWN,                 FSM_RESUMED,   FSM_OWNS_GROUP | FSM_PLANNED_BACK,          0,             FSM_FAILING_BACK,  "a failback to it was interrupted after the grant and goes on" },
-    { 22, UNKNOWN,                 FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator insists on a node that was not seen yet" },
-    { 30, STANDBY,                 FSM_UNHEALTHY,     0,                                     0,             FSM_DEGRADED,      "a node that can't serve is no candidate" },
-    { 32, STANDBY,                 FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE,            0,             FSM_FAILING_OVER,  "the active node is given up, this one takes over" },
+    /* id  from                    on             needs                                  excludes       to                 why */
+    { 10, UNKNOWN,                 FSM_HEALTHY,       0,                                     FSM_OWNS_GROUP,     FSM_STANDBY,       "first check: the node is healthy and does not run the service" },
+    { 12, UNKNOWN,                 FSM_UNHEALTHY,     0,                                     FSM_OWNS_GROUP,     FSM_DEGRADED,      "first check: the node is not healthy" },
+    { 14, UNKNOWN,                 FSM_ADOPTED,   FSM_OWNS_GROUP | FSM_VERIFIED,              0,             FSM_ACTIVE,        "the node already runs the service, and is adopted as the active node" },
+    { 16, UNKNOWN,                 FSM_ADOPTED,   FSM_OWNS_GROUP,                             FSM_VERIFIED,  FSM_DEGRADED,      "the journal names the node as owner, but the node is not seen serving" },
+    { 18, UNKNOWN,                 FSM_RESUMED,   FSM_OWNS_GROUP,                             FSM_PLANNED_BACK, FSM_FAILING_OVER, "an interrupted failover continues: the node already owns the group" },
+    { 20, UNKNOWN,                 FSM_RESUMED,   FSM_OWNS_GROUP | FSM_PLANNED_BACK,          0,             FSM_FAILING_BACK,  "an interrupted failback continues: the node already owns the group" },
+    { 22, UNKNOWN,                 FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator forces a failover to a node that has not been checked yet" },
+    { 30, STANDBY,                 FSM_UNHEALTHY,     0,                                     0,             FSM_DEGRADED,      "the standby is unhealthy, so it can't take over" },
+    { 32, STANDBY,                 FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE,            0,             FSM_FAILING_OVER,  "the active node has failed, and this standby takes over" },
     { 34, STANDBY,                 FSM_RECLAIM,   FSM_IDLE | FSM_PREFERRED | FSM_REACHABLE, 0,          FSM_FAILING_BACK,  "the preferred node is healthy again and takes the service back" },
-    { 40, ACTIVE,                  FSM_UNHEALTHY,     FSM_OWNS_GROUP,                             0,             FSM_DEGRADED,      "impaired, but still the one allowed to serve" },
-    { 42, ACTIVE,                  FSM_RELEASED,  FSM_CLEAR,                               FSM_OWNS_GROUP,     FSM_STANDBY,       "it stopped in order and gave the baton up" },
-    { 44, ACTIVE,                  FSM_LOST,      0,                                     FSM_OWNS_GROUP,     FSM_DEGRADED,      "the baton was taken from it" },
-    { 50, DEGRADED,                FSM_HEALTHY,       0,                                     FSM_OWNS_GROUP,     FSM_STANDBY,       "healthy again, ready to take over" },
+    { 40, ACTIVE,                  FSM_UNHEALTHY,     FSM_OWNS_GROUP,                             0,             FSM_DEGRADED,      "the active node is unhealthy, but still owns the group" },
+    { 42, ACTIVE,                  FSM_RELEASED,  FSM_CLEAR,                               FSM_OWNS_GROUP,     FSM_STANDBY,       "the node has stopped the service and released ownership" },
+    { 44, ACTIVE,                  FSM_LOST,      0,                                     FSM_OWNS_GROUP,     FSM_DEGRADED,      "the node has lost ownership of the group" },
+    { 50, DEGRADED,                FSM_HEALTHY,       0,                                     FSM_OWNS_GROUP,     FSM_STANDBY,       "the node is healthy again, and ready to take over" },
     { 52, DEGRADED,                FSM_RECOVERED, FSM_OWNS_GROUP | FSM_VERIFIED,              0,             FSM_ACTIVE,        "the active node is healthy again and serves" },
-    { 54, DEGRADED,                FSM_RELEASED,  FSM_CLEAR,                               FSM_OWNS_GROUP,     FSM_DEGRADED,      "it is confirmed stopped and gave the baton up" },
-    { 56, DEGRADED,                FSM_LOST,      0,                                     FSM_OWNS_GROUP,     FSM_DEGRADED,      "the baton was taken from it" },
-    { 58, DEGRADED,                FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator insists on a node that is not healthy" },
-    { 60, FAILING_OVER | FAILING_BACK, FSM_COMPLETED, FSM_OWNS_GROUP | FSM_VERIFIED,          0,             FSM_ACTIVE,        "all steps are done, it serves through the floating address" },
-    { 62, FAILING_OVER | FAILING_BACK, FSM_CANCELLED, 0,                                 FSM_OWNS_GROUP,     FSM_STANDBY,       "ended before the grant: it never had the baton" },
-    { 66, FAILING_OVER | FAILING_BACK, FSM_FAILED, FSM_OWNS_GROUP,                            0,             FSM_DEGRADED,      "its start has failed: it owns the group until it is stopped or fenced" },
-    { 68, FAILING_OVER | FAILING_BACK, FSM_LOST,   0,                                    FSM_OWNS_GROUP,     FSM_DEGRADED,      "the baton was taken from it" },
+    { 54, DEGRADED,                FSM_RELEASED,  FSM_CLEAR,                               FSM_OWNS_GROUP,     FSM_DEGRADED,      "the node is confirmed stopped, and has released ownership" },
+    { 56, DEGRADED,                FSM_LOST,      0,                                     FSM_OWNS_GROUP,     FSM_DEGRADED,      "the node has lost ownership of the group" },
+    { 58, DEGRADED,                FSM_PROMOTE,   FSM_IDLE | FSM_OWNER_GONE | FSM_FORCED, 0,           FSM_FAILING_OVER,  "an operator forces a failover to a node that is not healthy" },
+    { 60, FAILING_OVER | FAILING_BACK, FSM_COMPLETED, FSM_OWNS_GROUP | FSM_VERIFIED,          0,             FSM_ACTIVE,        "all steps of the move are done, and the node serves clients" },
+    { 62, FAILING_OVER | FAILING_BACK, FSM_CANCELLED, 0,                                 FSM_OWNS_GROUP,     FSM_STANDBY,       "the move was cancelled before the node became the owner" },
+    { 66, FAILING_OVER | FAILING_BACK, FSM_FAILED, FSM_OWNS_GROUP,                            0,             FSM_DEGRADED,      "the start failed; the node owns the group until it is stopped or fenced" },
+    { 68, FAILING_OVER | FAILING_BACK, FSM_LOST,   0,                                    FSM_OWNS_GROUP,     FSM_DEGRADED,      "the node has lost ownership of the group" },
     { 70, STANDBY | ACTIVE | DEGRADED, FSM_FORGOTTEN, FSM_IDLE,                          0,             FSM_UNKNOWN,       "an operator had taken control: the node is probed again" },
     /* clang-format on */
 };
@@ -60,20 +60,20 @@ static const char *const event_names[FSM_EVENTS] = {
     [FSM_FORGOTTEN] = "forgotten",
 };
 
-/* In the words of a refusal: "… needs X". */
+/* Descriptions of the transition conditions, worded to follow "allowed only" in an error. */
 static const char *const fact_names[FSM_FACTS] = {
-    "it owns the group",
-    "no other handover runs",
-    "the active node is gone or given up",
-    "it is preferred over the active node",
-    "the active node is reachable",
-    "it is confirmed stopped",
-    "it is seen to serve",
-    "an operator forces it",
-    "the handover is a failback",
+    "if the node owns the group",
+    "if no other move is in progress",
+    "if the active node has failed or there is none",
+    "if the node is preferred over the active node",
+    "if the active node is reachable",
+    "if the service is confirmed stopped on the node",
+    "if the node is seen serving clients",
+    "if an operator has forced the move",
+    "if the move is a failback",
 };
 
-const struct fsm_row *fsm_rows(size_t *count)
+const struct fsm_row *fsm_transition_table(size_t *count)
 {
     *count = N_ROWS;
     return rows;
@@ -89,7 +89,7 @@ const char *fsm_event_name(enum fsm_event event)
     return (unsigned)event < FSM_EVENTS ? event_names[event] : "no event";
 }
 
-const char *fsm_fact_name(enum fsm_fact fact)
+const char *fsm_describe_condition(enum fsm_fact fact)
 {
     unsigned i;
 
@@ -118,7 +118,7 @@ enum baton_err fsm_state_parse(const char *name, enum fsm_state *state, struct b
         name);
 }
 
-static size_t fsm_append(char *text, size_t size, size_t used, const char *word)
+static size_t append_to_message(char *text, size_t size, size_t used, const char *word)
 {
     if (used < size) {
         used += (size_t)snprintf(text + used, size - used, "%s", word);
@@ -126,8 +126,8 @@ static size_t fsm_append(char *text, size_t size, size_t used, const char *word)
     return used;
 }
 
-/* "no other handover runs and it is preferred over the owner" */
-static void facts_text(char *text, size_t size, unsigned facts)
+/* Writes the descriptions of the transition conditions in `facts`, joined by " and ". */
+static void format_transition_conditions(char *text, size_t size, unsigned facts)
 {
     size_t used = 0;
     unsigned i;
@@ -135,13 +135,13 @@ static void facts_text(char *text, size_t size, unsigned facts)
     text[0] = '\0';
     for (i = 0; i < FSM_FACTS; i++) {
         if ((facts & (1u << i)) != 0) {
-            used = fsm_append(text, size, used, used > 0 ? " and " : "");
-            used = fsm_append(text, size, used, fact_names[i]);
+            used = append_to_message(text, size, used, used > 0 ? " and " : "");
+            used = append_to_message(text, size, used, fact_names[i]);
         }
     }
 }
 
-static enum baton_err fsm_refuse(
+static enum baton_err format_transition_refusal(
     enum fsm_state state, enum fsm_event event, unsigned facts, const struct fsm_row *near,
     struct baton_error *error)
 {
@@ -150,19 +150,19 @@ static enum baton_err fsm_refuse(
 
     if (near == NULL) {
         return baton_fail(
-            error, BATON_REFUSED, "%s has no edge for \"%s\"", fsm_state_name(state),
-            fsm_event_name(event));
+            error, BATON_REFUSED, "state %s has no transition for the event \"%s\"",
+            fsm_state_name(state), fsm_event_name(event));
     }
-    facts_text(missing, sizeof missing, near->needs & ~facts);
-    facts_text(barred, sizeof barred, near->bars & facts);
+    format_transition_conditions(missing, sizeof missing, near->needs & ~facts);
+    format_transition_conditions(barred, sizeof barred, near->excludes & facts);
     return baton_fail(
-        error, BATON_REFUSED, "%s → %s on \"%s\" needs that %s%s%s%s", fsm_state_name(state),
-        fsm_state_name(near->to), fsm_event_name(event), missing,
-        missing[0] != '\0' && barred[0] != '\0' ? ", and " : "",
-        barred[0] != '\0' ? "not that " : "", barred);
+        error, BATON_REFUSED, "%s → %s on \"%s\" is %s%s%s%s%s", fsm_state_name(state),
+        fsm_state_name(near->to), fsm_event_name(event), missing[0] != '\0' ? "allowed only " : "",
+        missing, missing[0] != '\0' && barred[0] != '\0' ? ", and " : "",
+        barred[0] != '\0' ? "not allowed " : "", barred);
 }
 
-enum baton_err fsm_step(
+enum baton_err fsm_find_transition(
     enum fsm_state state, enum fsm_event event, unsigned facts, const struct fsm_row **taken,
     struct baton_error *error)
 {
@@ -175,13 +175,13 @@ enum baton_err fsm_step(
         if ((row->from & FSM_BIT(state)) == 0 || row->on != event) {
             continue;
         }
-        if ((facts & row->needs) == row->needs && (facts & row->bars) == 0) {
+        if ((facts & row->needs) == row->needs && (facts & row->excludes) == 0) {
             *taken = row;
             return BATON_OK;
         }
         near = row;
     }
-    return fsm_refuse(state, event, facts, near, error);
+    return format_transition_refusal(state, event, facts, near, error);
 }
 
 int fsm_edge_exists(enum fsm_state from, enum fsm_state to)
@@ -196,7 +196,7 @@ int fsm_edge_exists(enum fsm_state from, enum fsm_state to)
     return 0;
 }
 
-enum baton_err fsm_policy_event(
+enum baton_err fsm_get_event_for_policy_transition(
     enum fsm_state from, enum fsm_state to, enum fsm_event *event, struct baton_error *error)
 {
     if (from == FSM_STANDBY && to == FSM_FAILING_OVER) {
@@ -211,6 +211,6 @@ enum baton_err fsm_policy_event(
         error, BATON_REFUSED,
         "%s → %s is %s; a policy can ask for Standby → FailingOver and Standby → FailingBack",
         fsm_state_name(from), fsm_state_name(to),
-        fsm_edge_exists(from, to) ? "an edge that Baton takes by itself"
-                                  : "no edge of the machine");
+        fsm_edge_exists(from, to) ? "a transition that Baton makes by itself"
+                                  : "not a transition of the state machine");
 }

@@ -1,11 +1,9 @@
-/* The machine: the states of a node and the only edges between them.
+/* The state machine of a node: its states, and the only legal transitions between them.
  *
- * It is one table of data (fsm.c). The daemon steps through it; `baton fsm`, the
- * diagram in README and the tests are made from it. It knows nothing of probes, time or
- * other nodes: what it needs to know of them comes in as facts, one bit each.
+ * The machine is one table (fsm.c), from which `baton fsm`, the diagram in README and the tests are
+ * also derived. Probes, time and other nodes enter only as facts, one bit each.
  *
- * Pure: no I/O, no allocation, no clock, no state of its own.
- */
+ * The functions are pure: no I/O, no allocation, no clock and no internal state. */
 #ifndef BATON_ENGINE_FSM_FSM_H
 #define BATON_ENGINE_FSM_FSM_H
 
@@ -13,93 +11,89 @@
 
 #include <stddef.h>
 
-/* Where a node is. UNKNOWN is not a state of the machine but the way in: a node is
- * UNKNOWN from the daemon's start until it is first seen. */
+/* The state of a node. UNKNOWN is the initial pseudo-state, which lasts from the daemon's start
+ * until the node is first checked. */
 enum fsm_state {
     FSM_UNKNOWN = 0,
-    FSM_STANDBY,      /* fit, not serving, ready to take over */
-    FSM_ACTIVE,       /* owns the group, serving, verified */
-    FSM_DEGRADED,     /* not healthy; with the baton: impaired, still the one allowed to serve */
-    FSM_FAILING_OVER, /* taking the baton because the owner failed */
-    FSM_FAILING_BACK, /* taking the baton from a healthy owner, planned */
+    FSM_STANDBY,      /* healthy, not serving, and ready to take over */
+    FSM_ACTIVE,       /* owns the group, and is verified to be serving */
+    FSM_DEGRADED,     /* unhealthy; if the node owns the group, it may still serve */
+    FSM_FAILING_OVER, /* taking over because the owner has failed */
+    FSM_FAILING_BACK, /* taking over from a healthy owner, in a planned move */
 };
 #define FSM_STATES 6
 
 enum fsm_event {
-    FSM_HEALTHY = 0, /* the policy finds the node fit */
-    FSM_UNHEALTHY,   /* the policy finds the node unhealthy */
-    FSM_ADOPTED,     /* start-up: it serves alone, or the record names it */
-    FSM_RESUMED,     /* start-up: an interrupted handover to it goes on */
+    FSM_HEALTHY = 0, /* the policy considers the node healthy */
+    FSM_UNHEALTHY,   /* the policy considers the node unhealthy */
+    FSM_ADOPTED,     /* at start-up: only this node serves, or the journal names it as owner */
+    FSM_RESUMED,     /* at start-up: an interrupted move to this node continues */
     FSM_PROMOTE,     /* take over from a failed owner */
-    FSM_RECLAIM,     /* take back from a healthy owner */
-    FSM_COMPLETED,   /* the handover's steps are done and verified */
-    FSM_CANCELLED,   /* the handover ended before the grant */
-    FSM_FAILED,      /* the handover ended after the grant, and the node does not serve */
+    FSM_RECLAIM,     /* take the service back from a healthy owner */
+    FSM_COMPLETED,   /* all steps of the move are done and verified */
+    FSM_CANCELLED,   /* the move ended before its target became the owner */
+    FSM_FAILED,      /* the move's target became the owner, but does not serve */
     FSM_RECOVERED,   /* a degraded owner is healthy again and serves */
-    FSM_RELEASED,    /* gave the baton up: its stop is confirmed */
-    FSM_LOST,        /* the baton was taken from it: lease lost, or fenced */
-    FSM_FORGOTTEN,   /* an operator had the group in hand: it is looked at afresh */
+    FSM_RELEASED,    /* the node is confirmed stopped, and has released ownership */
+    FSM_LOST,        /* the node has lost ownership: its lease expired, or it was fenced */
+    FSM_FORGOTTEN,   /* the node's state is reset after an operator had manual control */
 };
 #define FSM_EVENTS 13
 
-/* What is true now, as far as C can check it. */
+/* Conditions of transitions, one bit each. The engine computes them, not the policy. */
 enum fsm_fact {
     FSM_OWNS_GROUP = 1 << 0,   /* this node owns the group */
-    FSM_IDLE = 1 << 1,         /* no other handover runs in the group */
-    FSM_OWNER_GONE = 1 << 2,   /* no owner, or the owner has been given up */
-    FSM_PREFERRED = 1 << 3,    /* preferred over the owner */
-    FSM_REACHABLE = 1 << 4,    /* the owner is reachable and can be stopped in order */
+    FSM_IDLE = 1 << 1,         /* no other move is in progress in the group */
+    FSM_OWNER_GONE = 1 << 2,   /* the group has no owner, or the owner has failed */
+    FSM_PREFERRED = 1 << 3,    /* this node is preferred over the owner */
+    FSM_REACHABLE = 1 << 4,    /* the owner is reachable, and can be stopped cleanly */
     FSM_CLEAR = 1 << 5,        /* this node is confirmed stopped: it does not serve */
-    FSM_VERIFIED = 1 << 6,     /* it is seen to serve */
-    FSM_FORCED = 1 << 7,       /* an operator insists and has named the risk */
-    FSM_PLANNED_BACK = 1 << 8, /* the handover at hand is a failback */
+    FSM_VERIFIED = 1 << 6,     /* a status check shows that this node serves */
+    FSM_FORCED = 1 << 7,       /* an operator forces the move, and has given a reason */
+    FSM_PLANNED_BACK = 1 << 8, /* the current move is a failback */
 };
 
 struct fsm_row {
-    int id;            /* stable: journal, tests and manual name rows by it */
-    unsigned from;     /* set of states, FSM_BIT(state) each */
-    enum fsm_event on; /* what happens */
-    unsigned needs;    /* facts that must be true */
-    unsigned bars;     /* facts that must be false */
-    enum fsm_state to; /* where it leads; may be the same state */
-    const char *why;   /* one sentence, logged with each transition */
+    int id;            /* stable row number, used by the journal, tests and manual */
+    unsigned from;     /* bit set of source states: see FSM_BIT */
+    enum fsm_event on; /* the event that triggers the transition */
+    unsigned needs;    /* conditions that must be true for the transition */
+    unsigned excludes; /* conditions that must be false for the transition */
+    enum fsm_state to; /* target state; may equal the source state */
+    const char *why;   /* one-sentence description of the transition */
 };
 
 #define FSM_FACTS      9
 
 #define FSM_BIT(state) (1u << (unsigned)(state))
 
-/* Take the edge that `event` opens from `state` under `facts`.
+/* Finds the transition for `event` from `state`, given `facts`.
  *
- * On BATON_OK `*taken` is the row that was used; its `to` is the new state. On
- * BATON_REFUSED nothing changed and the error names both states (or the edges that
- * exist) and the facts that are missing. Never any other result. */
-enum baton_err fsm_step(
+ * Returns BATON_OK and sets `*taken` to the matching row, whose `to` is the new state. Otherwise
+ * returns BATON_REFUSED, with an error that names the states and the missing facts. */
+enum baton_err fsm_find_transition(
     enum fsm_state state, enum fsm_event event, unsigned facts, const struct fsm_row **taken,
     struct baton_error *error);
 
-/* True where some row leads from `from` to `to`. */
 int fsm_edge_exists(enum fsm_state from, enum fsm_state to);
 
-/* The event whose rows lead from `from` to `to` by a policy's choice (PROMOTE or
- * RECLAIM). BATON_REFUSED where a policy can't ask for that edge; the error lists the
- * edges that it can ask for. */
-enum baton_err fsm_policy_event(
+/* Finds the event (FSM_PROMOTE or FSM_RECLAIM) for a transition that a policy requests. Returns
+ * BATON_REFUSED, with a list of the allowed transitions, if a policy can't request this one. */
+enum baton_err fsm_get_event_for_policy_transition(
     enum fsm_state from, enum fsm_state to, enum fsm_event *event, struct baton_error *error);
 
-/* The table itself. */
-const struct fsm_row *fsm_rows(size_t *count);
+const struct fsm_row *fsm_transition_table(size_t *count);
 
-/* Names as the design writes them ("FailingOver") and events ("promote"). Never NULL. */
+/* Return the display names of states ("FailingOver"), events ("promote") and facts. Never NULL. */
 const char *fsm_state_name(enum fsm_state state);
 const char *fsm_event_name(enum fsm_event event);
-const char *fsm_fact_name(enum fsm_fact fact);
+const char *fsm_describe_condition(enum fsm_fact fact);
 
-/* The state of that name; BATON_NOT_FOUND with the names that exist otherwise. */
+/* Parses the name of a state. Returns BATON_NOT_FOUND, with the valid names, if it is unknown. */
 enum baton_err fsm_state_parse(const char *name, enum fsm_state *state, struct baton_error *error);
 
-/* Write the table as text for people, or as a graph for Graphviz. The text goes to
- * `buffer` as snprintf does: it returns the length needed, writes at most `size`. */
+/* Format the transition table as plain text, or as a Graphviz graph. Like snprintf, both write at
+ * most `size` bytes to `buffer` and return the length needed. */
 size_t fsm_print_text(char *buffer, size_t size);
 size_t fsm_print_dot(char *buffer, size_t size);
 

@@ -1,4 +1,4 @@
-/* The table as text for people and as a graph. */
+/* Formats the transition table as plain text and as a Graphviz graph. */
 #include "base/text.h"
 #include "fsm.h"
 
@@ -10,7 +10,7 @@ static const char *const fact_words[FSM_FACTS] = {
     "clear",      "serves", "forced",     "failback",
 };
 
-static void put_conditions(
+static void append_transition_conditions(
     struct text_buffer *out, const struct fsm_row *row, const char *separator)
 {
     const char *before = "";
@@ -19,8 +19,9 @@ static void put_conditions(
     for (i = 0; i < FSM_FACTS; i++) {
         unsigned bit = 1u << i;
 
-        if (((row->needs | row->bars) & bit) != 0) {
-            text_append(out, "%s%s%s", before, (row->bars & bit) != 0 ? "not " : "", fact_words[i]);
+        if (((row->needs | row->excludes) & bit) != 0) {
+            text_append(
+                out, "%s%s%s", before, (row->excludes & bit) != 0 ? "not " : "", fact_words[i]);
             before = separator;
         }
     }
@@ -33,23 +34,19 @@ size_t fsm_print_text(char *buffer, size_t size)
     size_t count, i;
     int state;
 
-    rows = fsm_rows(&count);
-    text_append(&out, "%3s  %-12s %-10s %-12s %s\n", "row", "from", "event", "to", "why [if]");
+    rows = fsm_transition_table(&count);
+    text_append(&out, "%3s  %-12s %-10s %-12s %s\n", "row", "from", "event", "to", "if");
     for (i = 0; i < count; i++) {
         for (state = 0; state < FSM_STATES; state++) {
             if ((rows[i].from & FSM_BIT(state)) == 0) {
                 continue;
             }
             text_append(
-                &out, "%3d  %-12s %-10s %-12s %s", rows[i].id,
-                fsm_state_name((enum fsm_state)state), fsm_event_name(rows[i].on),
-                fsm_state_name(rows[i].to), rows[i].why);
-            if ((rows[i].needs | rows[i].bars) != 0) {
-                text_append(&out, " [");
-                put_conditions(&out, &rows[i], ", ");
-                text_append(&out, "]");
-            }
-            text_append(&out, "\n");
+                &out, "%3d  %-12s %-10s %-*s", rows[i].id, fsm_state_name((enum fsm_state)state),
+                fsm_event_name(rows[i].on), (rows[i].needs | rows[i].excludes) != 0 ? 13 : 0,
+                fsm_state_name(rows[i].to));
+            append_transition_conditions(&out, &rows[i], ", ");
+            text_append(&out, "\n     %s\n", rows[i].why);
         }
     }
     return out.len;
@@ -64,7 +61,7 @@ size_t fsm_print_dot(char *buffer, size_t size)
     size_t count, i;
     int state;
 
-    rows = fsm_rows(&count);
+    rows = fsm_transition_table(&count);
     text_append(
         &out, "digraph baton {\n  rankdir=LR;\n"
               "  node [shape=box, style=\"rounded,filled\", fontname=\"sans-serif\"];\n"

@@ -1,6 +1,6 @@
-/* What Baton believes of each node: the state of each resource, and whether the node is clear. No
- * other file writes either. Evidence counts from the moment when it was requested, and silence
- * changes nothing. */
+/* Tracks the state of each resource on each node, and whether the node is clear (proven to run
+ * nothing). No other file writes either. Evidence is dated by the time of its request, and a
+ * missing response changes nothing. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -17,18 +17,18 @@ static const struct {
     const char *why;
 } rules[] = {
     /* clang-format off */
-    [EVIDENCE_START]       = { ANY,                  GROUP_MAY_RUN,   "may run: a start or a remediation is sent" },
-    [EVIDENCE_SEEN]        = { ANY,                  GROUP_MAY_RUN,   "may run: a status shows a resource or a listener" },
-    [EVIDENCE_NOT_SEEN]    = { ~BIT(GROUP_MAY_RUN),  GROUP_CLEAR,     "clear: nothing was started or seen, and all is stopped" },
-    [EVIDENCE_REBOOTED]    = { ANY,                  GROUP_CLEAR,     "clear: nothing was started or seen since the boot" },
-    [EVIDENCE_STOPPED]     = { ANY,                  GROUP_CLEAR,     "clear: the stop list has run" },
-    [EVIDENCE_FENCED]      = { ANY,                  GROUP_CLEAR,     "clear: fenced, or confirmed stopped by an operator" },
-    [EVIDENCE_PAUSE_ENDED] = { BIT(GROUP_CLEAR),     GROUP_UNCHECKED, "may run: an operator had control" },
-    [EVIDENCE_NOT_MOVED]   = { BIT(GROUP_UNCHECKED), GROUP_CLEAR,     "clear: the active node still serves" },
+    [EVIDENCE_START]       = { ANY,                  GROUP_MAY_RUN,   "the service may be running: Baton sends a start or a remediation" },
+    [EVIDENCE_SEEN]        = { ANY,                  GROUP_MAY_RUN,   "the service may be running: a status check shows a resource or a listener" },
+    [EVIDENCE_NOT_SEEN]    = { ~BIT(GROUP_MAY_RUN),  GROUP_CLEAR,     "confirmed stopped: nothing was started or seen, and all resources are stopped" },
+    [EVIDENCE_REBOOTED]    = { ANY,                  GROUP_CLEAR,     "confirmed stopped: nothing was started or seen since the node rebooted" },
+    [EVIDENCE_STOPPED]     = { ANY,                  GROUP_CLEAR,     "confirmed stopped: Baton has stopped all resources" },
+    [EVIDENCE_FENCED]      = { ANY,                  GROUP_CLEAR,     "confirmed stopped: by a fence or by an operator" },
+    [EVIDENCE_PAUSE_ENDED] = { BIT(GROUP_CLEAR),     GROUP_UNCHECKED, "the service may be running: the group was under manual control" },
+    [EVIDENCE_NOT_MOVED]   = { BIT(GROUP_UNCHECKED), GROUP_CLEAR,     "confirmed stopped: the service has not moved here from the active node" },
     /* clang-format on */
 };
 
-static uint32_t count_exclusive(const struct group_rules *list)
+static uint32_t count_exclusive_resources(const struct group_rules *list)
 {
     uint32_t count = 0;
 
@@ -38,32 +38,32 @@ static uint32_t count_exclusive(const struct group_rules *list)
     return count;
 }
 
-/* A status or a stop proves nothing about a resource that is added later. A replacement counts as
- * the same service. Returns true if the node was cleared for a shorter list than this one. */
-static bool check_scope(struct group_node *n, const struct group_rules *list)
+/* Withdraws the proof that the node is stopped, and returns true, if the proof covers fewer
+ * resources than `list` has. It does not cover a resource added later, except a replacement. */
+static bool reset_outdated_stop_proof(struct group_node *n, const struct group_rules *list)
 {
     if (n->belief == GROUP_MAY_RUN || n->belief_scope == 0 ||
-        n->belief_scope >= count_exclusive(list)) {
+        n->belief_scope >= count_exclusive_resources(list)) {
         return false;
     }
     n->belief = GROUP_NO_RECORD;
     return true;
 }
 
-void belief_load(struct group *g, const struct group_memory *memory)
+void belief_restore_node_states(struct group *g, const struct group_memory *memory)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].resource =
-            memory_zeroed((size_t)g->rules.n_resources, sizeof(struct group_resource));
+            memory_calloc((size_t)g->rules.n_resources, sizeof(struct group_resource));
         g->node[i].belief = memory->belief[i];
         g->node[i].belief_scope = memory->belief_scope[i];
-        check_scope(&g->node[i], &g->rules);
+        reset_outdated_stop_proof(&g->node[i], &g->rules);
     }
 }
 
-/* The node may have booted since its last status, so the boot in which a start runs is not known.
- */
-void belief_update(struct group *g, struct group_effects *fx, int node, enum evidence evidence)
+/* A start is recorded without a boot ID: the node may have rebooted since its last status. */
+void belief_update_stopped_or_running(
+    struct group *g, struct group_effects *fx, int node, enum evidence evidence)
 {
     struct group_node *n = &g->node[node];
     struct group_record *record;
@@ -75,17 +75,17 @@ void belief_update(struct group *g, struct group_effects *fx, int node, enum evi
     scope = evidence == EVIDENCE_SEEN ? n->boot
             : evidence == EVIDENCE_START || evidence == EVIDENCE_FENCED
                 ? 0
-                : count_exclusive(&g->rules);
+                : count_exclusive_resources(&g->rules);
     if (n->belief == rules[evidence].to && n->belief_scope == scope) {
         return;
     }
     n->belief = rules[evidence].to;
     n->belief_scope = scope;
-    record = effects_record(g, fx, GROUP_REC_BELIEF, rules[evidence].why);
+    record = effects_add_journal_record(g, fx, GROUP_REC_BELIEF, rules[evidence].why);
     record->node = node;
     record->value[0] = n->belief;
     record->value[1] = scope;
-    if (group_is_clear(n)) {
+    if (group_is_confirmed_stopped(n)) {
         n->listener[0] = '\0';
         n->stop_fails = 0;
         n->failing_ms = 0;
@@ -93,9 +93,7 @@ void belief_update(struct group *g, struct group_effects *fx, int node, enum evi
     }
 }
 
-/* ---- Resources ---- */
-
-int belief_find(const struct group *g, int node, enum group_resource_state state)
+int belief_find_resource_in_state(const struct group *g, int node, enum group_resource_state state)
 {
     for (int i = 0; i < g->rules.n_resources; i++) {
         if (g->node[node].resource[i].status.state == state) {
@@ -112,7 +110,7 @@ bool belief_is_crash_loop(const struct group *g, int node, int resource)
     return first_ms != 0 && g->now_ms - first_ms < CRASH_LOOP_MS;
 }
 
-static void set_state(
+static void set_resource_state(
     const struct group *g, struct group_resource *r, enum group_resource_state state)
 {
     const struct group_step_state *step = &g->operation.step;
@@ -121,7 +119,7 @@ static void set_state(
     if (state == GROUP_RESOURCE_RUNNING && g->operation.row != NULL &&
         step->kind == GROUP_STEP_START && step->status == GROUP_STEP_RUNNING &&
         r == &g->node[step->node].resource[step->action]) {
-        state = GROUP_RESOURCE_STARTING; /* The start waits for its probe. */
+        state = GROUP_RESOURCE_STARTING; /* The start step still waits for the resource's probe. */
     }
     if (r->shown != state) {
         r->shown = state;
@@ -129,7 +127,8 @@ static void set_state(
     }
 }
 
-static void read_resource(struct group *g, int node, int i, struct group_resource_status status)
+static void apply_resource_status(
+    struct group *g, int node, int i, struct group_resource_status status)
 {
     struct group_resource *r = &g->node[node].resource[i];
     bool looped = belief_is_crash_loop(g, node, i);
@@ -149,15 +148,16 @@ static void read_resource(struct group *g, int node, int i, struct group_resourc
             status.detail, "crash loop: %d automatic restarts within two minutes",
             GROUP_CRASH_LOOP);
         if (!looped) {
-            node_use_up_restarts(g, node);
+            node_exhaust_restart_attempts(g, node);
         }
     }
     r->status = status;
-    set_state(g, r, status.state);
+    set_resource_state(g, r, status.state);
 }
 
-/* A failing probe is left to the policy, because a probe can be wrong. */
-static bool is_whole(const struct group_rules *list, const struct group_node *n)
+/* Returns true if no resource is known to be down. A resource whose probe fails counts as up: the
+ * policy handles that case, because a probe can be wrong. */
+static bool are_all_resources_up(const struct group_rules *list, const struct group_node *n)
 {
     for (int i = 0; i < list->n_resources; i++) {
         const struct group_resource_status *status = &n->resource[i].status;
@@ -170,7 +170,7 @@ static bool is_whole(const struct group_rules *list, const struct group_node *n)
     return true;
 }
 
-static enum group_answer runs_anything(const struct group *g, const struct group_node *n)
+static enum group_answer is_any_resource_running(const struct group *g, const struct group_node *n)
 {
     enum group_answer runs = GROUP_NO;
 
@@ -187,10 +187,11 @@ static enum group_answer runs_anything(const struct group *g, const struct group
     return runs;
 }
 
-static void summarize(struct group *g, int node, enum group_answer running, const char *why)
+static void set_node_running_status(
+    struct group *g, int node, enum group_answer running, const char *why)
 {
     struct group_node *n = &g->node[node];
-    bool whole = is_whole(&g->rules, n);
+    bool whole = are_all_resources_up(&g->rules, n);
 
     if (n->running_seen_ms == 0 || n->running != running || n->whole != whole) {
         n->status_run = 0;
@@ -203,26 +204,26 @@ static void summarize(struct group *g, int node, enum group_answer running, cons
     SET_TEXT(n->status_why, why);
 }
 
-void belief_set_resource(
+void belief_set_resource_state(
     struct group *g, int node, int resource, enum group_resource_state state, const char *detail)
 {
     struct group_node *n = &g->node[node];
     struct group_resource *r = &n->resource[resource];
 
-    set_state(g, r, state);
+    set_resource_state(g, r, state);
     r->status.by_probe = false;
     SET_TEXT(r->status.detail, detail);
     if (state == GROUP_RESOURCE_STOPPED) {
         memset(r->restart_ms, 0, sizeof r->restart_ms);
     }
     n->evidence_ms = g->now_ms;
-    summarize(g, node, runs_anything(g, n), detail);
+    set_node_running_status(g, node, is_any_resource_running(g, n), detail);
 }
 
-void belief_change_resources(struct group *g, int node, const struct group_rules *new_rules)
+void belief_remap_resource_states(struct group *g, int node, const struct group_rules *new_rules)
 {
     struct group_node *n = &g->node[node];
-    struct group_resource *list = memory_zeroed((size_t)new_rules->n_resources, sizeof *list);
+    struct group_resource *list = memory_calloc((size_t)new_rules->n_resources, sizeof *list);
 
     for (int to = 0; to < new_rules->n_resources; to++) {
         for (int from = 0; from < g->rules.n_resources; from++) {
@@ -233,45 +234,44 @@ void belief_change_resources(struct group *g, int node, const struct group_rules
         }
     }
     if (!n->managed && n->belief_scope != 0) {
-        n->belief = GROUP_CLEAR; /* as the peer has reported, perhaps of the new list */
-        check_scope(n, new_rules);
-    } else if (check_scope(n, new_rules)) {
-        belief_drop_status(g, node, "no status since a resource was added");
+        n->belief = GROUP_CLEAR; /* The peer's "all stopped" may also cover the new resources. */
+        reset_outdated_stop_proof(n, new_rules);
+    } else if (reset_outdated_stop_proof(n, new_rules)) {
+        belief_invalidate_node_status(g, node, "no status since a resource was added");
     } else if (
         new_rules->n_resources < g->rules.n_resources && n->running == GROUP_YES && !n->whole) {
-        belief_drop_status(g, node, "no answer yet"); /* What did not run may be gone. */
+        /* The resource that was down may have been removed. */
+        belief_invalidate_node_status(g, node, "no answer yet");
     }
     memory_free(n->resource);
     n->resource = list;
-    n->whole = is_whole(new_rules, n);
+    n->whole = are_all_resources_up(new_rules, n);
 }
 
-/* ---- Status ---- */
-
-void belief_drop_status(struct group *g, int node, const char *why)
+void belief_invalidate_node_status(struct group *g, int node, const char *why)
 {
     g->node[node].evidence_ms = g->now_ms;
-    summarize(g, node, GROUP_UNSURE, why);
+    set_node_running_status(g, node, GROUP_UNSURE, why);
 }
 
-void belief_end_pause(struct group *g, struct group_effects *fx, int node)
+void belief_invalidate_node_after_pause(struct group *g, struct group_effects *fx, int node)
 {
-    belief_update(g, fx, node, EVIDENCE_PAUSE_ENDED);
-    belief_drop_status(g, node, "no answer yet");
+    belief_update_stopped_or_running(g, fx, node, EVIDENCE_PAUSE_ENDED);
+    belief_invalidate_node_status(g, node, "no answer yet");
     g->node[node].met = false;
     g->node[node].failing_ms = 0;
 }
 
-void belief_review(struct group *g, struct group_effects *fx, int node)
+void belief_mark_stopped_if_proven(struct group *g, struct group_effects *fx, int node)
 {
     const struct group_node *n = &g->node[node];
     bool rebooted = n->belief == GROUP_MAY_RUN && n->belief_scope != 0 && n->boot != 0 &&
                     n->boot != n->belief_scope;
 
-    if (n->running == GROUP_NO && n->listener[0] == '\0' && !fencing_token_pending(g, node) &&
-        (!operation_is_on(g, node) || operation_is(g, DECISION_FENCE) ||
-         (n->shutting_down && !step_starts_resource(g)))) {
-        belief_update(
+    if (n->running == GROUP_NO && n->listener[0] == '\0' && !fencing_token_is_unverified(g, node) &&
+        (!operation_is_on_node(g, node) || operation_has_kind(g, DECISION_FENCE) ||
+         (n->shutting_down && !step_is_starting_resource(g)))) {
+        belief_update_stopped_or_running(
             g, fx, node,
             n->shutting_down ? EVIDENCE_STOPPED
             : rebooted       ? EVIDENCE_REBOOTED
@@ -279,17 +279,18 @@ void belief_review(struct group *g, struct group_effects *fx, int node)
     }
 }
 
-static void read_answer(
+static void apply_node_status_reply(
     struct group *g, int node, const struct group_status *status, const char *detail)
 {
     struct group_node *n = &g->node[node];
     uint32_t boot = status->boot[0] == '\0'
                         ? 0
                         : (uint32_t)(text_hash(TEXT_HASH, status->boot) % UINT32_MAX) + 1;
-    bool was_up = n->met && n->whole && belief_find(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
+    bool was_up =
+        n->met && n->whole && belief_find_resource_in_state(g, node, GROUP_RESOURCE_UNKNOWN) < 0;
 
     if (n->boot != 0 && boot != 0 && boot != n->boot) {
-        fencing_token_recheck(g, node);
+        fencing_token_mark_for_recheck(g, node);
     }
     n->boot = boot;
     n->known_boot = boot != 0 ? boot : n->known_boot;
@@ -301,17 +302,17 @@ static void read_answer(
     }
     SET_TEXT(n->listener, status->listener);
     for (int i = 0; i < g->rules.n_resources; i++) {
-        read_resource(g, node, i, status->resource[i]);
+        apply_resource_status(g, node, i, status->resource[i]);
         detail = belief_is_crash_loop(g, node, i) ? n->resource[i].status.detail : detail;
     }
-    summarize(g, node, runs_anything(g, n), detail);
+    set_node_running_status(g, node, is_any_resource_running(g, n), detail);
     if (n->whole || was_up) {
         n->failing_ms = n->whole ? 0 : g->now_ms;
     }
 }
 
-/* An answer that comes long after its deadline was read before this machine was suspended. */
-void belief_read_status(
+/* A status reply long after its deadline is ignored: it predates a suspend of this machine. */
+void belief_apply_status_check(
     struct group *g, struct group_effects *fx, int node, const struct group_status *status,
     int64_t requested_ms, const char *detail)
 {
@@ -321,41 +322,43 @@ void belief_read_status(
         return;
     }
     if (status == NULL) {
-        summarize(g, node, GROUP_UNSURE, detail);
-        node_judge(g, node);
+        set_node_running_status(g, node, GROUP_UNSURE, detail);
+        node_update_health(g, node);
         return;
     }
     n->evidence_ms = requested_ms;
-    read_answer(g, node, status, detail);
+    apply_node_status_reply(g, node, status, detail);
     if (n->running == GROUP_YES || n->listener[0] != '\0') {
-        belief_update(
+        belief_update_stopped_or_running(
             g, fx, node,
-            operation_is_on(g, node) && step_starts_resource(g) ? EVIDENCE_START : EVIDENCE_SEEN);
+            operation_is_on_node(g, node) && step_is_starting_resource(g) ? EVIDENCE_START
+                                                                          : EVIDENCE_SEEN);
     } else if (n->stranger) {
-        summarize(g, node, GROUP_UNSURE, fencing_token_stranger);
+        set_node_running_status(g, node, GROUP_UNSURE, fencing_token_missing_text);
     } else if (g->now_ms - requested_ms > g->rules.status_deadline_ms + GROUP_LATE_MS) {
-        summarize(g, node, GROUP_UNSURE, "the answer came too late");
+        set_node_running_status(
+            g, node, GROUP_UNSURE, "the response to the status check came too late");
     }
-    belief_review(g, fx, node);
-    for (int i = 0; node == g->owner && node_is_up(g, node) && i < g->n_nodes; i++) {
-        belief_update(g, fx, i, EVIDENCE_NOT_MOVED);
+    belief_mark_stopped_if_proven(g, fx, node);
+    for (int i = 0; node == g->owner && node_runs_all_resources(g, node) && i < g->n_nodes; i++) {
+        belief_update_stopped_or_running(g, fx, i, EVIDENCE_NOT_MOVED);
     }
-    node_answered(g, node, requested_ms);
-    node_judge(g, node);
+    node_clear_failures_if_responding(g, node, requested_ms);
+    node_update_health(g, node);
 }
 
-/* A peer that publishes nothing has no lease, and has stopped before that ran out. */
-void belief_mirror(struct group *g, int node, const struct group_member *member)
+/* A peer that publishes no state has no etcd lease, and stopped its service before the expiry. */
+void belief_copy_peer_resource_states(struct group *g, int node, const struct group_member *member)
 {
     struct group_node *n = &g->node[node];
 
     for (int i = 0; i < g->rules.n_resources; i++) {
-        set_state(g, &n->resource[i], member->resource[i]);
+        set_resource_state(g, &n->resource[i], member->resource[i]);
     }
-    summarize(g, node, member->running, member->status_why);
+    set_node_running_status(g, node, member->running, member->status_why);
     SET_TEXT(n->listener, member->has_listener ? member->status_why : "");
     n->met = n->met || (n->alive && n->running != GROUP_UNSURE);
     n->belief = member->may_run ? GROUP_MAY_RUN : GROUP_CLEAR;
     n->belief_scope = member->may_run ? 0 : member->belief_scope;
-    check_scope(n, &g->rules);
+    reset_outdated_stop_proof(n, &g->rules);
 }

@@ -1,4 +1,4 @@
-/* Why the group makes no move. */
+/* Blocks and unblocks a group. A blocked group makes no move, and reports the reason. */
 #include "base/text.h"
 #include "engine/group/memory.h"
 #include "internal.h"
@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A hold that only a person or other rules may end is not replaced by one that ends by
- * itself, and a full journal hides the lesser ones: they come again if they must. */
-static int rank_of(enum group_blocked blocked)
+/* Ranks the reasons for blocking a group. One that needs an operator or a new policy is never
+ * replaced by one that ends by itself. A journal failure hides lesser ones, which may recur. */
+static int get_blocking_reason_priority(enum group_blocked blocked)
 {
     static const int ranks[] = {
         [GROUP_BLOCKED_JOURNAL] = 1,
@@ -20,14 +20,14 @@ static int rank_of(enum group_blocked blocked)
     return (unsigned)blocked <= GROUP_BLOCKED_EPOCH ? ranks[blocked] : 0;
 }
 
-/* Is this Baton itself out of order? Else the hold, if any, waits for a node. */
-bool blocked_is_fault(enum group_blocked blocked)
+/* Returns true if a fault of this daemon blocks the group, not a wait for a node or operator. */
+bool blocked_is_caused_by_daemon_fault(enum group_blocked blocked)
 {
-    return rank_of(blocked) > 0;
+    return get_blocking_reason_priority(blocked) > 0;
 }
 
-/* One that stands already is not told again: its reason may come in other words each second. */
-void blocked_begin(
+/* Blocks the group. An existing block is not announced again, since its text may change often. */
+void blocked_block_group(
     struct group *g, struct group_effects *fx, enum group_blocked blocked, int node,
     const char *format, ...)
 {
@@ -38,10 +38,11 @@ void blocked_begin(
     va_start(args, format);
     vsnprintf(why, sizeof why, format, args);
     va_end(args);
-    if (rank_of(blocked) < rank_of(g->blocked)) {
+    if (get_blocking_reason_priority(blocked) < get_blocking_reason_priority(g->blocked)) {
         return;
     }
-    if (g->blocked == blocked && (g->blocked_node == node || blocked_is_fault(blocked))) {
+    if (g->blocked == blocked &&
+        (g->blocked_node == node || blocked_is_caused_by_daemon_fault(blocked))) {
         SET_TEXT(g->blocked_why, why);
         return;
     }
@@ -49,54 +50,60 @@ void blocked_begin(
     g->blocked_since_ms = g->now_ms;
     g->blocked_node = node;
     SET_TEXT(g->blocked_why, why);
-    record = effects_record(g, fx, GROUP_REC_BLOCKED, why);
+    record = effects_add_journal_record(g, fx, GROUP_REC_BLOCKED, why);
     record->node = node;
-    SET_TEXT(record->name, group_blocked_name(blocked));
-    effects_notice(fx, GROUP_NOTICE_BLOCKED, node, "%s", why);
+    SET_TEXT(record->name, group_blocked_reason_name(blocked));
+    effects_add_notice(fx, GROUP_NOTICE_BLOCKED, node, "%s", why);
 }
 
-/* The advice comes last, and is never cut. */
-static void blocked_until_clear(struct group *g, struct group_effects *fx, int node, bool seen)
+/* Blocks the group until `node` is confirmed stopped. The reason is truncated, never the advice. */
+static void block_group_until_node_stopped(
+    struct group *g, struct group_effects *fx, int node, bool seen)
 {
     const struct group_node *n = &g->node[node];
     char why[GROUP_TEXT_MAX], advice[GROUP_TEXT_MAX];
 
     if (!n->managed) {
-        FORMAT_TEXT(advice, ". Check batond there. If it is off: baton failover %s", g->name);
+        FORMAT_TEXT(
+            advice, ". Check batond on that server. If it is off: baton failover %s", g->name);
     } else if (n->running != GROUP_UNSURE && n->listener[0] != '\0') {
         SET_TEXT(
-            advice, ", and belongs to no resource. Stop that process; if it is another service, "
+            advice, ", and belongs to no resource that Baton manages. Stop that process; if it is "
+                    "another service, "
                     "set shared-port=\"true\"");
     } else if (seen && n->stop_fails > 0) {
-        SET_TEXT(advice, ". Baton keeps trying. Repair it, or switch it off");
+        SET_TEXT(
+            advice,
+            ". Baton keeps trying to stop the service. Repair the server, or switch it off");
     } else {
         FORMAT_TEXT(
             advice, ". Is %s off? Then: baton confirm-stopped %s %s --reason \"how I know\"",
             n->name, g->name, n->name);
     }
-    effects_text(
+    format_truncated_utf8(
         why, sizeof why - strlen(advice), "%s is not confirmed stopped: %s", n->name,
-        node_unseen_why(g, node));
-    blocked_begin(g, fx, GROUP_BLOCKED_UNCONFIRMED, node, "%s%s", why, advice);
+        node_why_stop_is_unconfirmed(g, node));
+    blocked_block_group(g, fx, GROUP_BLOCKED_UNCONFIRMED, node, "%s%s", why, advice);
 }
 
-/* The node that is not clear and needs a person, or GROUP_NOBODY. */
+/* Returns a node that may still run the service and needs an operator, or GROUP_NOBODY. */
 static int find_blocking_node(
     const struct group *g, const struct decision_row *row, const struct situation_facts *facts)
 {
     int node = facts->server[row->server];
 
     if (node != GROUP_NOBODY && (g->node[node].managed || (g->epoch == 0 && !g->node[node].met)) &&
-        (row->order == DECISION_NOTIFY ||
-         (row->order == DECISION_FENCE && node == g->blocked_node))) {
+        (row->operation == DECISION_NOTIFY ||
+         (row->operation == DECISION_FENCE && node == g->blocked_node))) {
         return node;
     }
-    for (int i = 0; i < g->n_nodes && row->order != DECISION_FENCE && !g->paused; i++) {
+    for (int i = 0; i < g->n_nodes && row->operation != DECISION_FENCE && !g->paused; i++) {
         const struct group_node *n = &g->node[i];
-        bool stuck = n->stop_fails > 0 &&
-                     (i != g->owner ||
-                      (n->healthy == GROUP_NO &&
-                       (i == g->blocked_node || (facts_stuck(g, i) && n->verdict == GROUP_NO))));
+        bool stuck =
+            n->stop_fails > 0 &&
+            (i != g->owner || (n->healthy == GROUP_NO &&
+                               (i == g->blocked_node || (facts_is_in_failed_stop_backoff(g, i) &&
+                                                         n->verdict == GROUP_NO))));
 
         if (n->managed && (stuck || n->listener[0] != '\0' ||
                            (g->owner == GROUP_NOBODY && i == facts->server[DECISION_HIDDEN_ONE]))) {
@@ -106,71 +113,77 @@ static int find_blocking_node(
     return GROUP_NOBODY;
 }
 
-/* A person is not told of what may be over in a moment. The question of failover="ask" stays open
- * while the service is only tried again where it was. */
-void blocked_review(
+/* Conditions that may end in a moment do not block the group. A pending approval (failover="ask")
+ * remains pending while the service is only restarted on the same node. */
+void blocked_block_or_unblock_group(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts)
 {
-    int node = find_blocking_node(g, row, facts), held = g->blocked_node;
+    int node = find_blocking_node(g, row, facts), blocking_node = g->blocked_node;
 
-    if (g->shadow || blocked_is_fault(g->blocked) || row->needs == DECISION_UNSURE ||
-        row->order == DECISION_REPAIR) {
+    if (g->shadow || blocked_is_caused_by_daemon_fault(g->blocked) ||
+        row->needs == DECISION_UNSURE || row->operation == DECISION_REPAIR) {
         return;
     }
     if ((row->needs & DECISION_ASK) != 0) {
-        blocked_until_approved(g, fx, facts->server[DECISION_NEXT]);
+        blocked_block_until_approved(g, fx, facts->server[DECISION_NEXT]);
     } else if ((row->needs & DECISION_OTHERS) != 0) {
-        blocked_begin(
+        blocked_block_group(
             g, fx, GROUP_BLOCKED_SPLIT_BRAIN, GROUP_NOBODY,
-            "several servers run the service and no record says which may: stop it by hand on all "
+            "several servers run the service and none is recorded as active: stop it by hand on "
+            "all "
             "but one, which Baton then adopts");
     } else if (node != GROUP_NOBODY) {
         if (g->node[node].stop_fails > 0 ||
-            g->now_ms >= node_unseen_ms(g, node) + GROUP_SILENT_MS) {
-            blocked_until_clear(
+            g->now_ms >= node_unreachable_since_ms(g, node) + GROUP_SILENT_MS) {
+            block_group_until_node_stopped(
                 g, fx, node,
                 g->node[node].running != GROUP_UNSURE ||
                     (node == g->owner && (facts->set & DECISION_PARTIAL) != 0));
         }
     } else if (g->blocked == GROUP_BLOCKED_UNCONFIRMED) {
-        blocked_end(
+        blocked_unblock_group(
             g, fx,
-            group_is_clear(&g->node[held]) ? "it is confirmed stopped"
-            : facts_seen(g, held)          ? "the node answers and no longer blocks the group"
-                                           : row->why);
-    } else if (g->blocked != GROUP_BLOCKED_ASK || row->order != DECISION_START || !facts_asks(g)) {
-        blocked_end(g, fx, row->why);
+            group_is_confirmed_stopped(&g->node[blocking_node]) ? "the node is confirmed stopped"
+            : facts_is_reachable(g, blocking_node)
+                ? "the node answers and no longer blocks the group"
+                : row->why);
+    } else if (
+        g->blocked != GROUP_BLOCKED_ASK || row->operation != DECISION_START ||
+        !facts_is_approval_required(g)) {
+        blocked_unblock_group(g, fx, row->why);
     }
 }
 
-/* failover="ask": `node` could take over. */
-void blocked_until_approved(struct group *g, struct group_effects *fx, int node)
+/* Blocks the group until an operator approves the failover to `node` (failover="ask"). */
+void blocked_block_until_approved(struct group *g, struct group_effects *fx, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    blocked_begin(
+    blocked_block_group(
         g, fx, GROUP_BLOCKED_ASK, node,
-        "a failover waits for your yes. Shall %s take over? Then: baton failover %s --to %s%s",
-        n->name, g->name, n->name, n->healthy == GROUP_YES ? "" : " --force --reason TEXT");
+        "a failover needs your approval. To let %s take over: baton failover %s --to %s%s", n->name,
+        g->name, n->name, n->healthy == GROUP_YES ? "" : " --force --reason TEXT");
 }
 
-void blocked_end(struct group *g, struct group_effects *fx, const char *why)
+void blocked_unblock_group(struct group *g, struct group_effects *fx, const char *why)
 {
     char text[GROUP_TEXT_MAX];
 
     if (g->blocked == GROUP_BLOCKED_NONE) {
         return;
     }
-    FORMAT_TEXT(text, "hold \"%s\" ends: %.180s", group_blocked_name(g->blocked), why);
+    FORMAT_TEXT(
+        text, "the group is no longer blocked (%s): %.180s", group_blocked_reason_name(g->blocked),
+        why);
     g->blocked = GROUP_BLOCKED_NONE;
     g->blocked_why[0] = '\0';
     g->blocked_node = GROUP_NOBODY;
-    effects_note(g, fx, GROUP_NOBODY, GROUP_NOTE_UNBLOCKED, text);
-    effects_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", text);
+    effects_add_journal_note(g, fx, GROUP_NOBODY, GROUP_NOTE_UNBLOCKED, text);
+    effects_add_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", text);
 }
 
-void blocked_count_move(struct group *g)
+void group_record_failover_time(struct group *g)
 {
     if (g->n_moves == GROUP_MOVES_MAX) {
         memmove(g->move_ms, g->move_ms + 1, sizeof g->move_ms[0] * (GROUP_MOVES_MAX - 1));
@@ -179,9 +192,9 @@ void blocked_count_move(struct group *g)
     g->move_ms[g->n_moves++] = g->now_ms;
 }
 
-/* The wait after so many attempts: `first_ms` after the first, `factor` times as long after each
- * further one, and never more than `most_ms`. */
-int64_t blocked_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms)
+/* Computes an exponential back-off: `first_ms` after the first attempt, multiplied by `factor` for
+ * each further attempt, and capped at `most_ms`. */
+int64_t compute_exponential_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms)
 {
     for (; tries > 1 && first_ms < most_ms; tries--) {
         first_ms *= factor;

@@ -1,6 +1,6 @@
-/* The invariants of the design, checked after every step over what the group is and what
- * it is about to do. None of them can break unless this program has a bug; then the group
- * is frozen: what runs goes on running, nothing is started, stopped or moved any more. */
+/* Checks the invariants after every event, against the group's state and its pending effects. A
+ * violation is always a bug in Baton, and freezes the group: running resources keep running, and
+ * nothing is started, stopped or moved any more. */
 #include "internal.h"
 
 struct verdict {
@@ -8,93 +8,101 @@ struct verdict {
     const char *text;
 };
 
-/* 1: at most one node owns the group; 4: at most one handover runs. */
-static struct verdict check_nodes(const struct group *g)
+/* Checks invariant 1 (at most one node owns the group) and 4 (at most one move is in progress). */
+static struct verdict check_node_state_invariants(const struct group *g)
 {
 
     for (int i = 0; i < g->n_nodes; i++) {
         if (!g->node[i].managed) {
-            continue; /* what it says of itself may be late */
+            continue; /* The state that a peer publishes may be out of date. */
         }
         if (g->node[i].state == FSM_ACTIVE && g->owner != i) {
-            return (struct verdict){1, "a node is Active without the baton"};
+            return (struct verdict){1, "an Active node must own the group"};
         }
         if (g->node[i].state == FSM_STANDBY && g->owner == i) {
-            return (struct verdict){1, "a node is Standby with the baton"};
+            return (struct verdict){1, "a Standby node must not own the group"};
         }
         if ((g->node[i].state == FSM_FAILING_OVER || g->node[i].state == FSM_FAILING_BACK) &&
             (g->intent.kind == GROUP_MOVE_NONE || g->intent.target != i)) {
-            return (struct verdict){4, "a node takes over and no handover to it runs"};
+            return (struct verdict){4,
+                                    "a node may take over only while a move to it is in progress"};
         }
     }
     return (struct verdict){0, NULL};
 }
 
-/* 1, 2, 5 and 8: what is about to run may run and is recorded. */
-static struct verdict check_run(const struct group *g, const struct group_effect *effect)
+/* Checks that a step about to run on a node is safe and journalled (invariants 1, 2, 5 and 8). */
+static struct verdict check_step_invariants(
+    const struct group *g, const struct group_effect *effect)
 {
     enum group_step_kind kind = effect->u.run.kind;
     int node = effect->u.run.node;
 
     if (!g->node[node].managed && kind != GROUP_STEP_GRANT && kind != GROUP_STEP_ASK &&
         kind != GROUP_STEP_PREPARE) {
-        return (struct verdict){8, "a step runs on a node that has a Baton of its own"};
+        return (struct verdict){8,
+                                "batond must not run a step on a node that another batond manages"};
     }
     if (kind == GROUP_STEP_START && (g->owner != node || effect->u.run.ref.epoch != g->epoch)) {
-        return (struct verdict){2, "a start step runs on a node without the current epoch"};
+        return (struct verdict){
+            2, "only the group's owner, with the current epoch, may start the service"};
     }
     if (kind == GROUP_STEP_START && !g->shadow &&
-        (facts_rival(g, node) != GROUP_NOBODY || g->node[node].belief != GROUP_MAY_RUN)) {
-        return (struct verdict){1,
-                                "a start step runs while its node is clear, or another one is not"};
+        (facts_find_possibly_running_node(g, node) != GROUP_NOBODY ||
+         g->node[node].belief != GROUP_MAY_RUN)) {
+        return (struct verdict){
+            1, "a start requires that its node, and no other, is marked as possibly running"};
     }
     if ((kind == GROUP_STEP_START || kind == GROUP_STEP_REMEDIATION || kind == GROUP_STEP_FENCE) &&
         effect->u.run.ref.seq > g->recorded_seq) {
-        return (struct verdict){5, "a step runs before its record is durable"};
+        return (struct verdict){5, "a step must not run before its journal record is on disk"};
     }
     return (struct verdict){0, NULL};
 }
 
-/* 3 and 6: what is about to be recorded is allowed. */
-static struct verdict check_record(const struct group *g, const struct group_record *record)
+/* Checks that a new owner or move about to be journalled is allowed (invariants 2, 3 and 6). */
+static struct verdict check_journal_record_invariants(
+    const struct group *g, const struct group_record *record)
 {
     if (record->kind == GROUP_REC_GRANT) {
         if (g->shadow && record->move_id != 0) {
-            return (struct verdict){2, "a group in shadow grants the baton"};
+            return (struct verdict){
+                2, "shadow mode (observe only) must not grant ownership of the group"};
         }
         if (record->epoch <= g->checked_epoch) {
-            return (struct verdict){3, "a grant does not raise the epoch"};
+            return (struct verdict){3,
+                                    "each grant of ownership must raise the group's epoch number"};
         }
     }
     if (record->kind == GROUP_REC_MOVE_BEGIN &&
-        group_is_handover((enum group_move_kind)record->move_kind) && facts_paused(g)) {
-        return (struct verdict){6, "a paused group moves"};
+        group_move_changes_owner((enum group_move_kind)record->move_kind) && facts_is_paused(g)) {
+        return (struct verdict){6, "a move must not begin while the group is paused"};
     }
     return (struct verdict){0, NULL};
 }
 
-static struct verdict first_broken_invariant(
+static struct verdict find_broken_invariant(
     const struct group *g, const struct group_effects *fx, int first)
 {
-    struct verdict broken = check_nodes(g);
+    struct verdict broken = check_node_state_invariants(g);
 
     if (broken.number == 0 && g->epoch < g->checked_epoch) {
-        broken = (struct verdict){3, "the epoch went back"};
+        broken = (struct verdict){3, "the epoch has decreased"};
     }
     for (int i = first; i < fx->count && broken.number == 0; i++) {
         if (fx->effect[i].kind == GROUP_DO_RUN) {
-            broken = check_run(g, &fx->effect[i]);
+            broken = check_step_invariants(g, &fx->effect[i]);
         } else if (fx->effect[i].kind == GROUP_DO_RECORD) {
-            broken = check_record(g, &fx->effect[i].u.record);
+            broken = check_journal_record_invariants(g, &fx->effect[i].u.record);
         }
     }
     return broken;
 }
 
-/* If an invariant is broken, no step is run. The records are kept: they are the evidence. */
-void check_invariants(struct group *g, struct group_effects *fx, int first)
+/* On an invariant violation, drops the pending actions. Journal records are kept as evidence. */
+void freeze_group_if_invariant_broken(struct group *g, struct group_effects *fx, int first)
 {
-    struct verdict broken = first_broken_invariant(g, fx, first);
+    struct verdict broken = find_broken_invariant(g, fx, first);
     int kept = first;
 
     for (int i = first; i < fx->count; i++) {
@@ -109,7 +117,7 @@ void check_invariants(struct group *g, struct group_effects *fx, int first)
     }
     if (broken.number != 0) {
         fx->count = kept;
-        blocked_begin(
+        blocked_block_group(
             g, fx, GROUP_BLOCKED_FROZEN, GROUP_NOBODY,
             "invariant %d is broken: %s. This is a bug in Baton: the service is left as it is, "
             "please report the history",

@@ -1,4 +1,4 @@
-/* Filling the list of effects. */
+/* Appends records, notices and requests to the list of effects that group_process_event returns. */
 #include "base/text.h"
 #include "internal.h"
 
@@ -18,17 +18,17 @@ static struct group_effect *effects_append(struct group_effects *fx, enum group_
     return effect;
 }
 
-void effects_text(char *to, size_t size, const char *format, ...)
+void format_truncated_utf8(char *to, size_t size, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
     vsnprintf(to, size, format, args);
     va_end(args);
-    text_mend(to);
+    text_repair_utf8(to);
 }
 
-struct group_record *effects_record(
+struct group_record *effects_add_journal_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text)
 {
     struct group_record *record = &effects_append(fx, GROUP_DO_RECORD)->u.record;
@@ -43,17 +43,17 @@ struct group_record *effects_record(
     return record;
 }
 
-struct group_record *effects_note(
+struct group_record *effects_add_journal_note(
     struct group *g, struct group_effects *fx, int node, const char *name, const char *text)
 {
-    struct group_record *record = effects_record(g, fx, GROUP_REC_NOTE, text);
+    struct group_record *record = effects_add_journal_record(g, fx, GROUP_REC_NOTE, text);
 
     record->node = node;
     SET_TEXT(record->name, name);
     return record;
 }
 
-struct group_record *effects_notice(
+struct group_record *effects_add_notice(
     struct group_effects *fx, enum group_notice notice, int node, const char *format, ...)
 {
     struct group_record *record = &effects_append(fx, GROUP_DO_NOTICE)->u.record;
@@ -65,11 +65,11 @@ struct group_record *effects_notice(
     va_start(args, format);
     vsnprintf(record->text, sizeof record->text, format, args);
     va_end(args);
-    text_mend(record->text);
+    text_repair_utf8(record->text);
     return record;
 }
 
-void effects_run(
+void effects_add_step_request(
     struct group_effects *fx, enum group_effect_kind kind, const struct group_step_ref *ref,
     const struct group_step_state *step)
 {
@@ -82,7 +82,7 @@ void effects_run(
     effect->u.run.deadline_ms = step->due_ms;
 }
 
-void effects_look(struct group_effects *fx, int node)
+void effects_add_status_check(struct group_effects *fx, int node)
 {
-    effects_append(fx, GROUP_DO_STATUS_CHECK)->u.look.node = node;
+    effects_append(fx, GROUP_DO_STATUS_CHECK)->u.status_check.node = node;
 }

@@ -1,83 +1,83 @@
-/* What happens to a group, and what it wants done: one goes into group_step, the other comes out.
- */
+/* Defines the events that are passed to group_process_event, and the effects that
+ * group_process_event returns. */
 #ifndef BATON_ENGINE_GROUP_EVENTS_H
 #define BATON_ENGINE_GROUP_EVENTS_H
 
 #include "engine/group/state.h"
 
-/* ---- In: events ---------------------------------------------------------------------- */
+/* ---- Events: the input of group_process_event ---- */
 
 enum group_event_kind {
-    GROUP_EV_TICK = 0,    /* time has come that group_wake_ms named */
-    GROUP_EV_AWOKE,       /* this process stood still: what it knows is old */
-    GROUP_EV_OBSERVED,    /* a probe ended */
-    GROUP_EV_STATUS,      /* somebody looked whether a node serves */
-    GROUP_EV_VERDICT,     /* the policy's word on a node's fitness */
+    GROUP_EV_TICK = 0,    /* the time from group_next_wakeup_ms has been reached */
+    GROUP_EV_AWOKE,       /* this process was suspended, so its probe results are stale */
+    GROUP_EV_OBSERVED,    /* a probe has returned a result */
+    GROUP_EV_STATUS,      /* a status check of a node has ended */
+    GROUP_EV_VERDICT,     /* the policy has evaluated the health of a node */
     GROUP_EV_PROPOSE,     /* the policy proposes a transition */
     GROUP_EV_REMEDIATION, /* the policy proposes a remediation */
-    GROUP_EV_RECORDED,    /* the journal has all records up to seq */
+    GROUP_EV_RECORDED,    /* the journal has written all records up to seq */
     GROUP_EV_UNRECORDED,  /* the journal could not be written */
     GROUP_EV_STEP_ENDED,
-    GROUP_EV_POLICY_BROKEN, /* the policy can't be trusted: hold */
+    GROUP_EV_POLICY_BROKEN, /* the policy has failed, which blocks the group */
     GROUP_EV_OPERATOR,
-    GROUP_EV_FENCING_TOKEN, /* what a node remembers of the last epoch that anybody granted */
-    GROUP_EV_ALERT,         /* a monitoring system outside says "down" or "all clear" */
-    GROUP_EV_READINESS, /* what must be so for the group to be ready is not, or is again: noted */
-    GROUP_EV_DRILL,     /* a drill is planned, has begun, has ended: noted */
-    GROUP_EV_START_RECORD, /* the start record has changed: noted */
-    /* among peers */
-    GROUP_EV_STORE,   /* what the lease store says */
-    GROUP_EV_PROVEN,  /* our lease was renewed, or the others consent; or it is gone */
-    GROUP_EV_MEMBER,  /* what a node's own Baton says of it, or that it says nothing any more */
-    GROUP_EV_CONSENT, /* the owner asks us not to take the baton for a while. BATON_OK is the
- consent; BATON_REFUSED where we serve, hold it or are about to take it */
-    GROUP_EV_PREPARE, /* the active node asks whether this node will take over: noted */
+    GROUP_EV_FENCING_TOKEN, /* a node has reported the fencing token that it stores */
+    GROUP_EV_ALERT,         /* an external monitoring system reports "down" or "all clear" */
+    GROUP_EV_READINESS,     /* a readiness check failed or recovered; only recorded */
+    GROUP_EV_DRILL,         /* a drill was planned, began or ended; only recorded */
+    GROUP_EV_START_RECORD,  /* the saved resource start commands changed; only journalled */
+    /* The following events occur only in peer mode. */
+    GROUP_EV_STORE,  /* a new snapshot of the group's keys in etcd has arrived */
+    GROUP_EV_PROVEN, /* the etcd lease was renewed or lost, or peers let this node serve on */
+    GROUP_EV_MEMBER, /* a peer has published its state, or its lease has expired */
+    /* The owner asks this node to promise not to take over for a while. BATON_OK: promised.
+     * BATON_REFUSED: this node serves, owns the group or is about to own it. */
+    GROUP_EV_CONSENT,
+    GROUP_EV_PREPARE, /* the active node requests a takeover by this node; only recorded */
 };
 
 enum group_command {
-    GROUP_CMD_FAILOVER = 0, /* to `node` (or GROUP_NOBODY: the best fit one) */
-    GROUP_CMD_FAILBACK,     /* to the preferred healthy node */
+    GROUP_CMD_FAILOVER = 0, /* move to `node`; GROUP_NOBODY: to the best healthy node */
+    GROUP_CMD_FAILBACK,     /* move to the preferred healthy node */
     GROUP_CMD_PAUSE,
-    GROUP_CMD_RESUME,          /* ends a pause and clears a hold */
+    GROUP_CMD_RESUME,          /* end a pause, and unblock the group */
     GROUP_CMD_CONFIRM_STOPPED, /* the operator confirms that `node` is switched off */
-    GROUP_CMD_MAINTENANCE, /* somebody works on `node`: the service goes elsewhere and stays there
-                            */
-    GROUP_CMD_MAINTAINED,  /* that is over */
-    GROUP_CMD_DRILL,       /* to the best standby and back: the controller makes two moves of it */
-    GROUP_CMD_FENCE_DRILL, /* a failover to `node` that fences the active node in place of a stop */
-    GROUP_CMD_RELOAD,      /* its policy was loaded anew: nothing to do, but for the record */
+    GROUP_CMD_MAINTENANCE,     /* move the service off `node`, and keep it away */
+    GROUP_CMD_MAINTAINED,      /* end the maintenance of `node` */
+    GROUP_CMD_DRILL,           /* test move to a standby and back; run by the controller */
+    GROUP_CMD_FENCE_DRILL,     /* fail over to `node`, fencing the active node instead of a stop */
+    GROUP_CMD_RELOAD,          /* record that the policy was reloaded */
 };
 
-/* What came of an alarm, as far as the group itself can say. */
+/* How the group has handled an alarm from a monitoring system. */
 enum group_alert_end {
-    GROUP_ALERT_NOTED = 0, /* the policy lets it move nothing */
-    GROUP_ALERT_NOTHING,   /* there is nothing to move, or it is too old */
-    GROUP_ALERT_REFUSED,   /* the group is paused, on hold, or has moved enough */
-    GROUP_ALERT_WANTED,    /* the policy's guards see it now */
+    GROUP_ALERT_NOTED = 0, /* the alarm is only recorded: the policy lets no alarm cause a move */
+    GROUP_ALERT_NOTHING,   /* no move is needed, or the alarm is out of date */
+    GROUP_ALERT_REFUSED,   /* the group is paused or blocked */
+    GROUP_ALERT_WANTED,    /* the alarm requests a move; the policy's guards decide */
 };
 
 struct group_alert_answer {
     enum group_alert_end end;
-    bool changed; /* it was not told before */
-    int about;    /* the node of which it speaks; GROUP_NOBODY: none, or all of them */
+    bool changed; /* the event opened or closed an alarm; false for a repeat */
+    int about;    /* the node that the alarm concerns; GROUP_NOBODY: none, or all */
     char text[GROUP_TEXT_MAX];
 };
 
-/* One attempt of one step. An end with another `seq` than the current one is dropped. */
+/* Identifies one attempt of a step. A result whose `seq` is not the current one is dropped. */
 struct group_step_ref {
-    int64_t seq; /* of the record of its begin */
+    int64_t seq; /* sequence number of the attempt's STEP_BEGIN record */
     int64_t epoch;
-    int step; /* its index in the move; -1: there is no move */
+    int step; /* index of the step in the move; -1: there is no move */
     int attempt;
 };
 
 struct group_event {
     enum group_event_kind kind;
     int64_t now_ms;
-    int64_t wall_ms; /* the same moment in ms since 1970, UTC; 0: not known */
+    int64_t wall_ms; /* wall time of the event in ms since 1970, UTC; 0: unknown */
     union {
         struct {
-            int64_t stalled_ms; /* at least so long */
+            int64_t stalled_ms; /* lower bound of the time that the process was suspended */
         } awoke;
         struct {
             int node, probe;
@@ -88,7 +88,7 @@ struct group_event {
         } observed;
         struct {
             int node;
-            int64_t began_ms;                  /* when the look began */
+            int64_t began_ms;                  /* when the status check began */
             const struct group_status *status; /* NULL: the node did not answer */
             const char *detail;
         } status;
@@ -108,13 +108,13 @@ struct group_event {
         } remediation;
         struct {
             int64_t seq;
-            const char *why; /* UNRECORDED: what failed */
+            const char *why; /* UNRECORDED: the journal's error message */
         } recorded;
         struct {
             struct group_step_ref ref;
-            enum group_outcome outcome; /* UNKNOWN: could not be found out */
-            bool shadowed;              /* it was not made: `detail` says what it would have run */
-            const struct group_status *status; /* STATUS: NULL if the node did not answer */
+            enum group_outcome outcome; /* UNKNOWN: the result could not be determined */
+            bool shadowed;              /* shadow mode skipped the step; `detail` has its command */
+            const struct group_status *status; /* result of a status step; NULL: no answer */
             const char *detail;
         } step_ended;
         struct {
@@ -122,52 +122,52 @@ struct group_event {
         } policy_broken;
         struct {
             enum group_command command;
-            int node;   /* or GROUP_NOBODY */
+            int node;
             bool force; /* move to a node that is not healthy */
             const char *by, *reason;
-            int64_t until_wall_ms; /* MAINTENANCE: it ends by itself then; 0: it does not */
+            int64_t until_wall_ms; /* MAINTENANCE: wall time of the automatic end; 0: none */
         } operator;
         struct {
-            bool down;                         /* false: all clear */
-            int node;                          /* or GROUP_NOBODY: it speaks of the service */
-            int64_t since_ms;                  /* it is so since then; INT64_MIN: it does not say */
+            bool down;                         /* true: an alarm; false: an all-clear */
+            int node;                          /* GROUP_NOBODY: the alarm concerns the service */
+            int64_t since_ms;                  /* when the condition began; INT64_MIN: not given */
             const char *name, *by, *text;      /* never NULL; see struct group_alert */
-            struct group_alert_answer *answer; /* filled in */
+            struct group_alert_answer *answer; /* output: how the alarm was handled */
         } alert;
         struct {
             int node;
-            enum group_outcome outcome; /* FAIL: it knows of a newer grant, or of another one */
-            int64_t asked_epoch;        /* it was asked to remember this one; 0: only asked */
-            int64_t epoch;              /* OK, FAIL: it remembers this one */
+            enum group_outcome outcome; /* FAIL: the node has a newer or rival fencing token */
+            int64_t asked_epoch; /* epoch to write to the node's fencing token; 0: only read */
+            int64_t epoch;       /* the epoch in the node's fencing token */
         } fencing_token;
         struct {
             bool ready;
-            int node; /* or GROUP_NOBODY */
+            int node;
             const char *why;
         } readiness;
         struct {
             enum group_drill what;
-            int node;         /* or GROUP_NOBODY */
-            int64_t value[2]; /* as in struct group_record */
+            int node;
+            int64_t value[2];
             const char *text;
         } drill;
         struct {
-            int64_t epoch, granted_at; /* as in struct store_snapshot */
+            int64_t epoch, granted_at; /* last ownership grant: epoch and etcd revision */
             int owner;
             bool mine, passed;
             enum group_move_kind how;
             const char *why;
         } store;
         struct {
-            int64_t stop_at_ms; /* 0: the lease is gone, or was never there */
+            int64_t stop_at_ms; /* end of the right to serve; 0: the node has no lease */
             bool by_consent;
             const char *why;
-            const char *refusal;    /* why the store takes nothing that is written; NULL: it does */
-            const char *difference; /* from the agreed configuration; NULL or "": none */
+            const char *refusal;    /* why etcd rejects writes; NULL: it accepts them */
+            const char *difference; /* mismatch with the agreed configuration; NULL or "": none */
         } proven;
         struct {
             int node;
-            const struct group_member *member; /* NULL: its lease has run out */
+            const struct group_member *member; /* the peer's report; NULL: its lease expired */
         } member;
         struct {
             int64_t until_ms, epoch;
@@ -176,113 +176,109 @@ struct group_event {
     } u;
 };
 
-/* ---- Out: effects -------------------------------------------------------------------- */
+/* ---- Effects: the output of group_process_event ---- */
 
-/* Things an administrator would want to be told. Each is the name of a folder of hooks
- * (`hooks/EVENT.d`) too. */
+/* Notifications for administrators. The name of each (see group_notice_name) is also the name of a
+ * directory of hooks, `hooks/EVENT.d`. */
 enum group_notice {
-    GROUP_NOTICE_TRANSITION = 0, /* "transition" */
-    GROUP_NOTICE_FAILOVER,       /* "failover": begins; also an operator's move */
-    GROUP_NOTICE_FAILBACK,       /* "failback": begins */
-    GROUP_NOTICE_COMPLETED,      /* "completed": a handover is done and verified */
-    GROUP_NOTICE_CANCELLED,      /* "cancelled": ended before the grant */
-    GROUP_NOTICE_FAILED,         /* "failed": undone after the grant */
-    GROUP_NOTICE_UNEXPECTED,     /* "unexpected-instance": a standby runs a resource */
-    GROUP_NOTICE_REMEDIATION,    /* "remediation": one begins or ends */
-    GROUP_NOTICE_BLOCKED,        /* "blocked": no move until somebody decides */
-    GROUP_NOTICE_PAUSED,         /* "paused" */
-    GROUP_NOTICE_RESUMED,        /* "resumed" */
-    GROUP_NOTICE_ADOPTED,        /* "adopted": start-up found the owner */
-    GROUP_NOTICE_STALE,          /* "stale": a late completion was dropped */
-    GROUP_NOTICE_LEASE,          /* "lease": not proven any more, failsafe, proven again */
-    GROUP_NOTICE_UNREADY,        /* "unready": a readiness check does not pass */
-    GROUP_NOTICE_READY,          /* "ready": all readiness checks pass again */
-    GROUP_NOTICE_DRILLED,        /* "drilled": a drill went well; says what it cost the clients */
-    GROUP_NOTICE_DRILL_FAILED,   /* "drill-failed": it was not made, or not to its end */
+    GROUP_NOTICE_TRANSITION = 0, /* a node has changed its state */
+    GROUP_NOTICE_FAILOVER,       /* a failover or an operator's move begins */
+    GROUP_NOTICE_FAILBACK,       /* a failback begins */
+    GROUP_NOTICE_COMPLETED,      /* a move is complete and verified */
+    GROUP_NOTICE_CANCELLED,      /* a move ended before its target became the owner */
+    GROUP_NOTICE_FAILED,         /* a move failed after its target became the owner */
+    GROUP_NOTICE_UNEXPECTED,     /* a standby runs a resource */
+    GROUP_NOTICE_REMEDIATION,    /* a remediation begins or ends */
+    GROUP_NOTICE_BLOCKED,        /* the group is blocked and makes no move */
+    GROUP_NOTICE_PAUSED,         /* an operator has paused the group */
+    GROUP_NOTICE_RESUMED,        /* the group is no longer paused or blocked */
+    GROUP_NOTICE_ADOPTED,        /* a node was adopted as the owner, without a start */
+    GROUP_NOTICE_STALE,          /* a late result or outdated probe results were dropped */
+    GROUP_NOTICE_LEASE,          /* the lease was lost, passed or regained; or failsafe began */
+    GROUP_NOTICE_UNREADY,        /* a readiness check fails */
+    GROUP_NOTICE_READY,          /* all readiness checks pass again */
+    GROUP_NOTICE_DRILLED,        /* a drill succeeded; reports the clients' downtime */
+    GROUP_NOTICE_DRILL_FAILED,   /* a drill could not be started or completed */
 
-    GROUP_NOTICE_MAINTENANCE,          /* "maintenance": begins, or got another end: `value[0]` */
-    GROUP_NOTICE_MAINTENANCE_END,      /* "maintenance-end" */
-    GROUP_NOTICE_MAINTENANCE_REMINDER, /* "maintenance-reminder": it may have been forgotten */
-    GROUP_NOTICE_DOWN,                 /* "down": clients get no answer. The controller sends it */
-    GROUP_NOTICE_UP,                   /* "up": clients get an answer again. Likewise */
+    GROUP_NOTICE_MAINTENANCE,          /* maintenance begins, or has a new end: `value[0]` */
+    GROUP_NOTICE_MAINTENANCE_END,      /* the maintenance of a node has ended */
+    GROUP_NOTICE_MAINTENANCE_REMINDER, /* a node has been in maintenance for hours */
+    GROUP_NOTICE_DOWN,                 /* clients get no answer; sent by the controller */
+    GROUP_NOTICE_UP,                   /* clients are served again; sent by the controller */
 
-    GROUP_NOTICE_SHADOWED, /* "shadowed": what it would have done. In shadow no hook runs */
-    GROUP_NOTICE_ALERT,    /* "alert": a monitoring system said something. No hook runs */
-    GROUP_NOTICE_NOTED,    /* "noted": what else is in the history: a reload, a server that was
-                              confirmed stopped, a drill planned or taken back. No hook runs */
+    GROUP_NOTICE_SHADOWED, /* an action that shadow mode has suppressed; no hook runs */
+    GROUP_NOTICE_ALERT,    /* a monitoring system sent an alarm or all-clear; no hook runs */
+    GROUP_NOTICE_NOTED, /* a reload, a confirmed stop, a planned or cancelled drill; no hook runs */
 };
-#define GROUP_NOTICES 23 /* that have hooks */
+#define GROUP_NOTICES 23 /* number of notices that run hooks */
 
 enum group_record_kind {
-    /* The journal keeps these for ever. */
+    /* The following kinds of records are stored in the journal. */
     GROUP_REC_TRANSITION = 0,
     GROUP_REC_MOVE_BEGIN,
     GROUP_REC_STEP_BEGIN,
     GROUP_REC_STEP_END,
-    GROUP_REC_GRANT,   /* node owns the group with this epoch */
-    GROUP_REC_RELEASE, /* nobody holds it */
+    GROUP_REC_GRANT,   /* `node` owns the group from this epoch on */
+    GROUP_REC_RELEASE, /* the group has no owner any more */
     GROUP_REC_MOVE_END,
     GROUP_REC_PAUSE,
     GROUP_REC_RESUME,
     GROUP_REC_BLOCKED,
-    GROUP_REC_BELIEF, /* `value`: the enum group_belief of `node`, and its belief_scope */
-    GROUP_REC_NOTE,   /* anything else worth knowing at 3 a.m. */
-    GROUP_REC_DRILL,  /* its name is that of a group_drill */
-    /* These are told and not kept. The group makes the first, the controller the others. */
+    GROUP_REC_BELIEF, /* whether `node` may run resources: see group_belief, belief_scope */
+    GROUP_REC_NOTE,   /* any other event that is useful for troubleshooting */
+    GROUP_REC_DRILL,  /* a drill changed its phase, which `name` gives */
+    /* The following kinds are published but not stored. The group creates GROUP_REC_NOTICE, and the
+     * controller creates the others. */
     GROUP_REC_NOTICE,
-    GROUP_REC_STEP_RUNS, /* its STEP_BEGIN is on the disk; `text` names the step */
-    GROUP_REC_OBSERVED,  /* a probe has ended; the node's `health` has what it saw. Thousands come
-                            each second */
+    GROUP_REC_STEP_RUNS, /* a step is journalled and now runs; `text` names the step */
+    GROUP_REC_OBSERVED,  /* a probe result, stored in the node's `health`; thousands per second */
     GROUP_REC_PROBE,     /* the status of the probe `name` has changed */
-    GROUP_REC_ANSWER,    /* among peers: what came of a command that was forwarded */
-    GROUP_REC_WRITTEN,   /* the journal has all up to group->recorded_seq; FAIL: `text` says why not
-                          */
+    GROUP_REC_ANSWER,    /* peer mode: the result of a forwarded command */
+    GROUP_REC_WRITTEN,   /* the journal is written up to recorded_seq; FAIL: error in `text` */
 };
 
-/* Something that happened in a group. The journal, the log, hooks, metrics, those who follow a
- * move and the simulator's timeline all read this one shape. */
+/* Describes something that happened in a group. The journal, the log, hooks, metrics, clients that
+ * follow a move and the simulator's timeline all read this struct. */
 struct group_record {
-    int64_t seq; /* rises by one in each group; 0: it is not kept */
+    int64_t seq; /* sequence number within the group; 0: not stored in the journal */
     enum group_record_kind kind;
-    enum group_notice notice; /* NOTICE, TRANSITION */
+    enum group_notice notice; /* valid for NOTICE and TRANSITION records */
     int64_t epoch;
-    int64_t move_id;                /* 0: none */
-    int move_kind;                  /* enum group_move_kind */
-    int node;                       /* or GROUP_NOBODY */
-    int step, attempt;              /* -1: none */
-    enum group_step_kind step_kind; /* STEP_BEGIN, STEP_RUNS, STEP_END */
+    int64_t move_id; /* 0: the record belongs to no move */
+    int move_kind;   /* enum group_move_kind */
+    int node;
+    int step, attempt;              /* -1: the record belongs to no step */
+    enum group_step_kind step_kind; /* valid for STEP_BEGIN, STEP_RUNS and STEP_END */
     int from, to;                   /* TRANSITION: states; MOVE_BEGIN: nodes; PROBE: outcomes */
-    int probe;                      /* OBSERVED, PROBE */
-    int row;     /* TRANSITION: of the machine; STEP_BEGIN, GRANT: of the table of decisions */
+    int probe;                      /* index of the probe, for OBSERVED and PROBE */
+    int row;     /* TRANSITION: row of the state machine; STEP_BEGIN, GRANT: decision row */
     int outcome; /* STEP_END, MOVE_END, ANSWER, WRITTEN: enum group_outcome */
-    /* DRILL: of one that is planned its wall time; of one that is done how long clients had no
-     * answer, there and back, in ms; -1: not known. NOTE "told": the way to that node. NOTE
-     * "maintenance", "maintenance-until": the wall time of its begin, of its end. MOVE_BEGIN: 1 if
-     * an operator wants it */
+    /* Depends on the kind. DRILL: the wall time of a planned drill, or the downtime in ms of both
+     * moves of a finished one (-1: unknown). NOTE "token-stored": the node's endpoint hash and
+     * token directory hash. NOTE "maintenance", "maintenance-until": the wall time of the start or
+     * end. MOVE_BEGIN: 1 if an operator requested the move. */
     int64_t value[2];
-    char name[GROUP_NAME_MAX]; /* of the step's action, the hold or the note */
-    char text[GROUP_TEXT_MAX]; /* why; for people only */
-    const char *start_record;  /* NULL, or the new start record: only in a call to the journal */
+    char name[GROUP_NAME_MAX]; /* name of the step, the block or the note */
+    char text[GROUP_TEXT_MAX]; /* human-readable reason; never parsed */
+    const char *start_record;  /* resource start commands to journal, or NULL */
 };
-
-/* Has it the name of a notice, and so a folder of hooks? */
 static inline bool group_record_is_notice(const struct group_record *record)
 {
     return record->kind == GROUP_REC_NOTICE || record->kind == GROUP_REC_TRANSITION;
 }
 
-static inline bool group_record_is_step(const struct group_record *record)
+static inline bool group_record_describes_step(const struct group_record *record)
 {
     return record->kind == GROUP_REC_STEP_BEGIN || record->kind == GROUP_REC_STEP_RUNS ||
            record->kind == GROUP_REC_STEP_END;
 }
 
 enum group_effect_kind {
-    GROUP_DO_RECORD = 0,   /* write it; answer RECORDED or UNRECORDED */
-    GROUP_DO_RUN,          /* run this attempt of this step; answer STEP_ENDED */
-    GROUP_DO_CANCEL,       /* its deadline passed: stop it; no answer wanted */
-    GROUP_DO_NOTICE,       /* tell `record`, which is not kept */
-    GROUP_DO_STATUS_CHECK, /* look now whether the node serves; answer LOOKED */
+    GROUP_DO_RECORD = 0,   /* write a journal record; reply with RECORDED or UNRECORDED */
+    GROUP_DO_RUN,          /* run one attempt of a step; reply with STEP_ENDED */
+    GROUP_DO_CANCEL,       /* cancel the running step; no reply is expected */
+    GROUP_DO_NOTICE,       /* publish `record` without storing it in the journal */
+    GROUP_DO_STATUS_CHECK, /* check the node's status now; reply with GROUP_EV_STATUS */
 };
 
 struct group_effect {
@@ -293,11 +289,11 @@ struct group_effect {
             struct group_step_ref ref;
             enum group_step_kind kind;
             int node, action;
-            int64_t deadline_ms; /* absolute */
-        } run;                   /* also CANCEL */
+            int64_t deadline_ms; /* the step's deadline, on the group's clock */
+        } run;                   /* the step to run or cancel */
         struct {
             int node;
-        } look;
+        } status_check;
     } u;
 };
 

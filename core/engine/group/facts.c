@@ -1,11 +1,11 @@
-/* What is known of a group at this moment, as the table of decisions wants it (situation.h). */
+/* Converts the current state of a group into the input of the decision table (situation.h). */
 #include "internal.h"
 
 #include <string.h>
 
-/* Does anything there answer? As an answer to a ping says nothing of what runs there, it counts
- * only where the server was looked at since. */
-static bool answers(const struct group *g, int node)
+/* Returns true if the node responds to a probe. A ping shows nothing about the resources, so the
+ * probe counts only if a status check was made after the probe began to pass. */
+static bool responds_to_probe(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
@@ -20,8 +20,7 @@ static bool answers(const struct group *g, int node)
     return false;
 }
 
-/* Something is missing there without which the policy says that no start makes sense. */
-bool facts_lacks(const struct group *g, int node)
+bool facts_has_unmet_required_probe(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_health *health = &g->node[node].health[i];
@@ -33,8 +32,8 @@ bool facts_lacks(const struct group *g, int node)
     return false;
 }
 
-/* Are clients answered there, as its own probes say? UNSURE: none has said anything. */
-enum group_answer facts_own(const struct group *g, int node)
+/* Returns whether the service's own probes pass on the node; GROUP_UNSURE if none has a result. */
+enum group_answer facts_service_probe_status(const struct group *g, int node)
 {
     enum group_answer answer = GROUP_UNSURE;
 
@@ -51,8 +50,8 @@ enum group_answer facts_own(const struct group *g, int node)
     return answer;
 }
 
-/* The service has died on the active node, and its restarts are used up or its start is overdue. */
-static bool gave_up(const struct group *g, int node)
+/* Returns true if the owner is down, and its restarts are used up or its start is overdue. */
+static bool has_service_restart_failed(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
@@ -66,14 +65,15 @@ static bool gave_up(const struct group *g, int node)
             return true;
         }
     }
-    return belief_find(g, node, GROUP_RESOURCE_STARTING) >= 0 && n->start_fails == 0;
+    return belief_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING) >= 0 &&
+           n->start_fails == 0;
 }
 
-/* Its heartbeats are missed, and it has answered nothing else since. */
-bool facts_silent(const struct group *g, int node)
+/* Returns true if the node's heartbeat probe fails, and the node has not responded since. */
+bool facts_is_node_unresponsive(const struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
-        if (g->rules.probe[i].heartbeat && !group_probe_rests(g, node, i) &&
+        if (g->rules.probe[i].heartbeat && !group_is_probe_inactive(g, node, i) &&
             g->node[node].health[i].status == GROUP_FAIL &&
             g->node[node].health[i].since_ms >= g->node[node].heard_ms) {
             return true;
@@ -82,40 +82,39 @@ bool facts_silent(const struct group *g, int node)
     return false;
 }
 
-/* Clients are answered there, though nobody can look at what runs. */
-static bool serves_unseen(const struct group *g, int node)
+static bool do_only_probes_show_node_serving(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    enum group_answer own = facts_own(g, node);
+    enum group_answer own = facts_service_probe_status(g, node);
 
-    return n->running == GROUP_UNSURE && node == g->owner && !group_is_clear(n) && n->whole &&
-           answers(g, node) &&
+    return n->running == GROUP_UNSURE && node == g->owner && !group_is_confirmed_stopped(n) &&
+           n->whole && responds_to_probe(g, node) &&
            (own == GROUP_YES || (own == GROUP_UNSURE && n->healthy == GROUP_YES));
 }
 
-bool facts_seen(const struct group *g, int node)
+bool facts_is_reachable(const struct group *g, int node)
 {
     return !g->node[node].stranger &&
-           ((g->node[node].running != GROUP_UNSURE && !facts_silent(g, node)) ||
-            serves_unseen(g, node));
+           ((g->node[node].running != GROUP_UNSURE && !facts_is_node_unresponsive(g, node)) ||
+            do_only_probes_show_node_serving(g, node));
 }
 
-bool group_node_answers(const struct group *group, int node)
+bool group_is_node_reachable(const struct group *group, int node)
 {
-    return facts_seen(group, node) || answers(group, node);
+    return facts_is_reachable(group, node) || responds_to_probe(group, node);
 }
 
-/* An active node that stops working is left to the policy for a while, which restarts or moves the
- * service. A failed start, a crash loop and what Baton has stopped count at once. */
-static bool wavers(const struct group *g, int node)
+/* Returns true while a failing active node is in the grace period in which the policy may restart
+ * or move the service. A failed start, a crash loop and a stop by Baton get no grace period. */
+static bool is_failing_owner_in_grace_period(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
-    if (node != g->owner || group_is_clear(n) || n->listener[0] != '\0' ||
-        !operation_gives_way(g)) {
+    if (node != g->owner || group_is_confirmed_stopped(n) || n->listener[0] != '\0' ||
+        !operation_is_preemptible(g)) {
         return false;
     }
-    if (!facts_seen(g, node)) {
+    if (!facts_is_reachable(g, node)) {
         return !n->abandoned;
     }
     for (int i = 0; i < g->rules.n_resources; i++) {
@@ -125,170 +124,181 @@ static bool wavers(const struct group *g, int node)
     }
     return n->failing_ms != 0 && g->now_ms - n->failing_ms < GROUP_LEAVE_MS &&
            (n->status_run <= g->rules.status_fall || n->verdict != GROUP_YES ||
-            node_about_to_fail(g, node));
+            node_has_probe_starting_to_fail(g, node));
 }
 
-/* Until when a resource that is starting outside an operation is waited for; 0: none is. */
-static int64_t starting_until_ms(const struct group *g, int node)
+/* Returns the deadline of a resource that is starting outside an operation, or 0 if none is. */
+static int64_t get_start_deadline_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    int i = n->whole || node != g->owner ? -1 : belief_find(g, node, GROUP_RESOURCE_STARTING);
+    int i = n->whole || node != g->owner
+                ? -1
+                : belief_find_resource_in_state(g, node, GROUP_RESOURCE_STARTING);
 
-    if (i < 0 || n->start_fails > 0 || belief_find(g, node, GROUP_RESOURCE_FAILED) >= 0) {
+    if (i < 0 || n->start_fails > 0 ||
+        belief_find_resource_in_state(g, node, GROUP_RESOURCE_FAILED) >= 0) {
         return 0;
     }
     return n->resource[i].since_ms + step_start_timeout_ms(g, node, i);
 }
 
-/* Each attempt to stop a node that serves costs an outage, so those become rare. */
-static int64_t next_stop_ms(const struct group *g, int node)
+/* Returns when a failed stop may be retried. Each attempt on a serving node causes an outage, so
+ * those attempts back off exponentially. */
+static int64_t get_failed_stop_retry_time_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
     if (n->stop_fails == 0) {
         return 0;
     }
-    if (node != g->owner || !node_is_well(g, node)) {
+    if (node != g->owner || !node_is_serving_clients(g, node)) {
         return n->stop_failed_ms + GROUP_STOP_RETRY_MS;
     }
-    return n->stop_failed_ms + blocked_backoff_ms(
-                                   GROUP_STOP_AGAIN_MS, 4, n->stop_fails,
-                                   facts_lacks(g, node) ? GROUP_AGAIN_MAX_MS : GROUP_DAY_MS);
+    return n->stop_failed_ms +
+           compute_exponential_backoff_ms(
+               GROUP_STOP_AGAIN_MS, 4, n->stop_fails,
+               facts_has_unmet_required_probe(g, node) ? GROUP_AGAIN_MAX_MS : GROUP_DAY_MS);
 }
 
-/* A stop has failed, and the next one is not due yet. */
-bool facts_stuck(const struct group *g, int node)
+/* Returns true if stopping the service has failed on the node, and the retry is not due yet. */
+bool facts_is_in_failed_stop_backoff(const struct group *g, int node)
 {
-    return g->now_ms < next_stop_ms(g, node) ||
-           (g->node[node].stop_fails > 0 && operation_is(g, DECISION_FENCE) &&
-            operation_is_on(g, node));
+    return g->now_ms < get_failed_stop_retry_time_ms(g, node) ||
+           (g->node[node].stop_fails > 0 && operation_has_kind(g, DECISION_FENCE) &&
+            operation_is_on_node(g, node));
 }
 
-int facts_rival(const struct group *g, int node)
+int facts_find_possibly_running_node(const struct group *g, int node)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != node && g->node[i].managed && !group_is_clear(&g->node[i])) {
+        if (i != node && g->node[i].managed && !group_is_confirmed_stopped(&g->node[i])) {
             return i;
         }
     }
     return GROUP_NOBODY;
 }
 
-/* Would a start on the node need a stop, too soon after a requirement has failed on all nodes? */
-static bool awaits_recovery(const struct group *g, int node)
+/* Returns true if a start on the node needs a stop first, which is not allowed soon after a probe
+ * of a start prerequisite has failed on all nodes. */
+static bool is_stop_delayed_for_recovery(const struct group *g, int node)
 {
     return g->now_ms < g->recovery_ms && g->owner != GROUP_NOBODY &&
-           !group_is_clear(&g->node[g->owner]) &&
-           (node != g->owner || belief_find(g, node, GROUP_RESOURCE_FAILED) >= 0);
+           !group_is_confirmed_stopped(&g->node[g->owner]) &&
+           (node != g->owner || belief_find_resource_in_state(g, node, GROUP_RESOURCE_FAILED) >= 0);
 }
 
-/* A foreign listener can't be stopped and never causes a fence. To the table its node is one that
- * can't be seen, but is not silent. So is a stranger: a fence might hit the wrong machine. */
-static void describe_server(
+/* A node with a foreign process on a service port counts as unseen but is never fenced. The same
+ * applies to a node of unverified identity, where a fence might hit the wrong machine. */
+static void fill_server_decision_inputs(
     const struct group *g, const struct group_intent *intent, int node, struct situation_server *s)
 {
     const struct group_node *n = &g->node[node];
-    bool ordered = intent->by_operator && intent->target == node, owns = node == g->owner;
-    bool seen = facts_seen(g, node);
+    bool commanded = intent->by_operator && intent->target == node, owns = node == g->owner;
+    bool seen = facts_is_reachable(g, node);
 
     s->seen = seen && (n->listener[0] == '\0' || (!owns && n->running == GROUP_YES));
     s->silent = !seen && !n->stranger;
-    s->clear = group_is_clear(n);
+    s->clear = group_is_confirmed_stopped(n);
     s->stopped = n->running == GROUP_NO;
-    s->serves = node_is_up(g, node) || serves_unseen(g, node);
-    s->wavers = intent->kind == GROUP_MOVE_NONE && wavers(g, node);
-    s->badly = owns ? n->verdict == GROUP_NO && n->running != GROUP_NO : n->healthy != GROUP_YES;
-    s->rests = !ordered && n->start_fails > 0 && g->now_ms < n->start_rest_ms;
-    s->stop_rests = facts_stuck(g, node);
+    s->serves = node_runs_all_resources(g, node) || do_only_probes_show_node_serving(g, node);
+    s->in_grace = intent->kind == GROUP_MOVE_NONE && is_failing_owner_in_grace_period(g, node);
+    s->unhealthy =
+        owns ? n->verdict == GROUP_NO && n->running != GROUP_NO : n->healthy != GROUP_YES;
+    s->backs_off = !commanded && n->start_fails > 0 && g->now_ms < n->start_backoff_ms;
+    s->stop_backs_off = facts_is_in_failed_stop_backoff(g, node);
     s->newcomer = n->managed && n->running == GROUP_YES && !n->instance_reported;
     s->maintenance = n->maintenance[0] != '\0' && !owns;
-    s->lacks = n->shutting_down || (!ordered && (facts_lacks(g, node) || awaits_recovery(g, node)));
-    s->starting =
-        g->now_ms < starting_until_ms(g, node) && !s->lacks && (!intent->by_operator || ordered);
-    s->fails = n->start_fails + gave_up(g, node) + (n->forgetful && !owns);
+    s->lacks = n->shutting_down || (!commanded && (facts_has_unmet_required_probe(g, node) ||
+                                                   is_stop_delayed_for_recovery(g, node)));
+    s->starting = g->now_ms < get_start_deadline_ms(g, node) && !s->lacks &&
+                  (!intent->by_operator || commanded);
+    s->fails = n->start_fails + has_service_restart_failed(g, node) + (n->forgetful && !owns);
     s->drilled = intent->fences && owns && node != intent->target;
     s->upkeep = g->repair.why != NULL && g->repair.node == node &&
                 g->rules.remediation[g->repair.remediation].on_any;
 }
 
-/* With failover="ask" a person decides on each move. The first start of all is no failover. */
-bool facts_asks(const struct group *g)
+/* Returns true if a failover needs approval (failover="ask"). The very first start needs none. */
+bool facts_is_approval_required(const struct group *g)
 {
     return g->rules.ask && !g->shadow && g->epoch > 0;
 }
 
-/* A pause begins when the move that was under way has ended. */
-bool facts_paused(const struct group *g)
+/* Returns true if a pause is in effect. A pause takes effect once the running move has ended. */
+bool facts_is_paused(const struct group *g)
 {
     return g->paused && g->now_ms >= g->pause_at_ms;
 }
 
-/* The target of a failover that waits for a person: for a yes, or for a word on a node that does
- * not answer. GROUP_NOBODY if there is none, or its reason is over. */
-static int find_waiting_target(const struct group *g)
+/* Returns the target of a failover that waits for an operator to approve it or to confirm an
+ * unreachable node as stopped. Returns GROUP_NOBODY if no failover is waiting or still needed. */
+static int find_pending_failover_target(const struct group *g)
 {
-    int rival = facts_rival(g, g->owner);
+    int rival = facts_find_possibly_running_node(g, g->owner);
 
     if (g->owner == GROUP_NOBODY || !g->node[g->owner].managed ||
         (g->node[g->owner].healthy != GROUP_NO && g->alerts.wants != GROUP_MOVE_FAILOVER)) {
         return GROUP_NOBODY;
     }
-    if (g->blocked == GROUP_BLOCKED_ASK && facts_asks(g) && g->blocked_node != g->home &&
-        g->node[g->blocked_node].healthy == GROUP_YES) {
+    if (g->blocked == GROUP_BLOCKED_ASK && facts_is_approval_required(g) &&
+        g->blocked_node != g->home && g->node[g->blocked_node].healthy == GROUP_YES) {
         return g->blocked_node;
     }
-    return rival != GROUP_NOBODY && !facts_seen(g, rival) && !g->shadow
-               ? admission_best_target(g, g->owner)
+    return rival != GROUP_NOBODY && !facts_is_reachable(g, rival) && !g->shadow
+               ? admission_find_best_target(g, g->owner)
                : GROUP_NOBODY;
 }
 
-void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now)
+void facts_gather_decision_inputs(
+    const struct group *g, const struct group_intent *intent, struct situation *now)
 {
     bool wanted = intent->kind != GROUP_MOVE_NONE;
 
     memset(now, 0, sizeof *now);
     now->n_servers = g->n_nodes;
     now->owner = g->owner;
-    now->ordered = now->stuck = GROUP_NOBODY;
+    now->busy_server = now->stuck = GROUP_NOBODY;
     for (int i = 0; i < g->n_nodes; i++) {
-        describe_server(g, intent, i, &now->server[i]);
-        if (now->server[i].stop_rests && (now->stuck == GROUP_NOBODY || now->stuck == g->owner)) {
+        fill_server_decision_inputs(g, intent, i, &now->server[i]);
+        if (now->server[i].stop_backs_off &&
+            (now->stuck == GROUP_NOBODY || now->stuck == g->owner)) {
             now->stuck = i;
         }
     }
-    now->target = wanted ? intent->target : find_waiting_target(g);
+    now->target = wanted ? intent->target : find_pending_failover_target(g);
     now->leaves = now->target != GROUP_NOBODY && !now->server[now->target].lacks;
-    now->asks = !wanted && facts_asks(g);
+    now->needs_approval = !wanted && facts_is_approval_required(g);
     now->home = g->home;
     now->worked = g->moved_to;
     now->repair = g->repair.why != NULL && g->repair.node == g->owner;
     now->may_fence = g->rules.n_fences > 0 && g->now_ms >= g->fence_ms &&
                      (g->now_ms >= g->recovery_ms || intent->by_operator);
-    now->paused = facts_paused(g) || g->blocked == GROUP_BLOCKED_JOURNAL;
+    now->paused = facts_is_paused(g) || g->blocked == GROUP_BLOCKED_JOURNAL;
     now->unsure = g->phase == GROUP_SETTLING || g->blocked == GROUP_BLOCKED_FROZEN ||
                   g->blocked == GROUP_BLOCKED_EPOCH;
     g->ownership->describe(g, intent, now);
     if (g->shadow) {
-        shadow_describe(g, now);
+        shadow_infer_stopped_servers(g, now);
     }
 }
 
-/* A fact may change then, although nothing happens. */
-int64_t facts_wake_ms(const struct group *g)
+/* Returns the next time at which an expiring timer may change an input of the decision table. */
+int64_t facts_next_wakeup_ms(const struct group *g)
 {
-    int64_t at = sooner_ms(g, GROUP_NEVER_MS, g->fence_ms);
+    int64_t at = pick_earliest_ms(g, GROUP_NEVER_MS, g->fence_ms);
 
-    at = sooner_ms(g, at, g->recovery_ms);
-    at = sooner_ms(g, at, g->pause_at_ms);
+    at = pick_earliest_ms(g, at, g->recovery_ms);
+    at = pick_earliest_ms(g, at, g->pause_at_ms);
     for (int i = 0; i < g->n_nodes; i++) {
         const struct group_node *n = &g->node[i];
 
-        at = sooner_ms(g, at, next_stop_ms(g, i));
-        at = sooner_ms(g, at, starting_until_ms(g, i));
-        at = sooner_ms(g, at, n->start_rest_ms);
-        at = sooner_ms(g, at, n->failing_ms != 0 ? n->failing_ms + GROUP_LEAVE_MS : 0);
-        at = sooner_ms(
-            g, at, n->running == GROUP_UNSURE ? node_unseen_ms(g, i) + GROUP_SILENT_MS : 0);
+        at = pick_earliest_ms(g, at, get_failed_stop_retry_time_ms(g, i));
+        at = pick_earliest_ms(g, at, get_start_deadline_ms(g, i));
+        at = pick_earliest_ms(g, at, n->start_backoff_ms);
+        at = pick_earliest_ms(g, at, n->failing_ms != 0 ? n->failing_ms + GROUP_LEAVE_MS : 0);
+        at = pick_earliest_ms(
+            g, at,
+            n->running == GROUP_UNSURE ? node_unreachable_since_ms(g, i) + GROUP_SILENT_MS : 0);
     }
     return at;
 }

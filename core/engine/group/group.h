@@ -1,45 +1,43 @@
-/* A group: one service that must run on exactly one of several nodes.
+/* A group is one service that must run on exactly one of several nodes.
  *
- * `group_step` takes one event with the time in it, changes the group and fills a list
- * of effects. It makes no system call, reads no clock and keeps no pointer that it was
- * given. C decides here what is legal: who may own the group, in which order a handover
- * goes, what counts as confirmed stopped. When a move is wise is the policy's business; its
- * proposals come in as GROUP_EV_PROPOSE and are carried out or refused with a reason.
+ * `group_process_event` takes one event, which carries the time, updates the group and fills a list
+ * of effects. It makes no system call, reads no clock and keeps no pointer that it was given. This
+ * code enforces safety: which node may own the group, the order of a move's steps, and when a node
+ * counts as confirmed stopped. The policy decides when a move is desirable; its proposals arrive as
+ * GROUP_EV_PROPOSE and are executed, or refused with a reason.
  *
  *   evidence -> belief -> facts -> table -> operation -> effects
  *                           ^                   |
- *                ownership, intent              +-> move: what people see
+ *                ownership, intent              +-> move: shown to users
  *
- * A handover is what comes of asking the table several times: stop or fence the old node until all
+ * A move results from several lookups in the decision table: stop or fence the old node until all
  * nodes but the target are clear, then grant the next epoch and start the resources. A step that
  * starts or fences anything waits in GROUP_STEP_RECORDING until GROUP_EV_RECORDED has acknowledged
- * its record. A restart loads the beliefs and the intent, and asks the table again.
+ * its record. A restart loads the beliefs and the intent, and consults the table again.
  *
- * After each step all invariants of the design are checked (check.c). A broken
- * one freezes the group: what runs goes on running, nothing moves any more.
+ * All invariants are checked after each event (check.c). A violation freezes the group: running
+ * resources keep running, and nothing is moved any more.
  *
- * A group in shadow watches a service that something else moves. It decides as ever, but a
- * decision ends at its first step that would change anything, is told once, and nothing is
- * granted or started. Whoever is seen serving is the owner (shadow.c).
+ * In shadow mode another tool moves the service. The group decides as usual, but an operation ends
+ * at its first step that would change anything, and is reported once. The node that is seen serving
+ * is the owner (shadow.c).
  *
- * With a lease store there is a Baton on every node (`peers`), and each has a group of its own
- * that acts on its own node only (owner/lease.c). Who owns the group is what the store says; a
- * grant is a transaction there, asked for by a step. Of the other nodes a group knows what their
- * own Batons publish, and takes it as it is. That another node is out follows from the store:
- * whoever does not own the group has stopped before he could lose it. The table of decisions is
- * the same; a start on another node is to pass the baton on.
+ * In peer mode each node runs a batond, whose group acts only on the local node (owner/lease.c).
+ * The key-value store names the owner, and a grant is a transaction that a step requests. The state
+ * of the other nodes is copied from what their daemons publish. A node without ownership is known
+ * to be stopped, because an owner stops before its lease can expire. The decision table is the
+ * same; a start on another node passes ownership to that node.
  *
- * An alarm of a monitoring system outside (`alerts`) moves nothing by itself: where the policy's
- * rules say so it is a request that its guards can see, and that they grant or not (alert.c).
+ * An alarm from an external monitoring system (`alerts`) causes no move by itself. If the policy
+ * allows, it opens a request that the policy's guards accept or ignore (alert.c).
  *
- * With `fencing_tokens` the nodes remember the last epoch that anybody granted (fencing_token.c). A
- * controller that finds a newer one there, or its own epoch with another token, is a second one or
- * has an old copy of its state: its group holds until an operator says that it is the right one.
+ * With `fencing_tokens` each node stores the last granted epoch (fencing_token.c). A controller
+ * that finds a newer epoch on a node, or its own epoch with another token, is a duplicate or has
+ * stale state. Its group is blocked until an operator confirms that this controller is the right
+ * one.
  *
- * Ownership: a group owns all its memory, allocated in group_new; group_step never
- * allocates. The fields of the structs here may be read by anyone who has the group and
- * are written in core/engine/group only.
- */
+ * Memory: a group owns all its memory, allocated in group_new; group_process_event never allocates.
+ * Any code may read the fields of these structs, but only core/engine/group writes them. */
 #ifndef BATON_ENGINE_GROUP_GROUP_H
 #define BATON_ENGINE_GROUP_GROUP_H
 
@@ -47,154 +45,149 @@
 #include "engine/group/decision/decision.h"
 #include "engine/group/events.h"
 
-/* A group in GROUP_SETTLING with all nodes FSM_UNKNOWN. The site comes from a checked
- * configuration, and the rules from a loaded policy. */
+/* Creates a group in phase GROUP_SETTLING with all nodes in FSM_UNKNOWN. The site must come from a
+ * validated configuration, and the rules from a loaded policy. */
 struct group *group_new(const struct group_setup *setup);
 void group_free(struct group *group);
 
-/* Could a group work by these rules? BATON_INVALID says what is missing. */
-enum baton_err group_check_rules(const struct group_rules *rules, struct baton_error *error);
+/* Validates the rules of a group. Returns BATON_INVALID with a description of what is missing. */
+enum baton_err group_require_exclusive_resource(
+    const struct group_rules *rules, struct baton_error *error);
 
-/* Something on `node` has answered at that moment: it is not silent, whatever becomes of the look
- * or probe of which that was a part. Counts for the events to come. */
-void group_heard(struct group *group, int node, int64_t at_ms);
+/* Records that `node` responded at `at_ms`, so that it does not count as unresponsive, even if the
+ * status check or probe later fails. Takes effect with the next event. */
+void group_record_node_response(struct group *group, int node, int64_t at_ms);
 
-/* Let `event` happen. Effects are appended to `*effects` (the caller empties it).
- * BATON_OK, or BATON_REFUSED with the reason where a proposal or a command can't be
- * carried out now: then the group is unchanged but for the time, and there may still be
- * effects of the time that passed. */
-enum baton_err group_step(
+/* Processes `event`, and appends the resulting effects to `*effects`, which the caller empties.
+ * Returns BATON_REFUSED with the reason if a proposal or command can't be executed now. In that
+ * case only the group's time advances, which may still produce effects. */
+enum baton_err group_process_event(
     struct group *group, const struct group_event *event, struct group_effects *effects,
     struct baton_error *error);
 
-/* When group_step wants a TICK, GROUP_NEVER_MS if never. */
-int64_t group_wake_ms(const struct group *group);
+/* Returns the time at which group_process_event needs the next GROUP_EV_TICK, or GROUP_NEVER_MS. */
+int64_t group_next_wakeup_ms(const struct group *group);
 
-/* Among peers: is the lease not to be renewed? That frees a baton which can't be handed over, once
- * the service here is seen to be stopped. */
-bool group_lets_lease_lapse(const struct group *group);
+/* Peer mode: returns true if the lease should not be renewed. Expiry releases ownership that can't
+ * be passed on, and is allowed only after the local service is confirmed stopped. */
+bool group_should_let_lease_expire(const struct group *group);
 
-/* Among peers: could this node start the service at once if the active node handed it over?
- * GROUP_NO: `error` says why not. GROUP_UNSURE: not yet, because its batond is starting or busy,
- * its lease is not proven or its journal lags. */
+/* Peer mode: checks whether this node could start the service at once if it were given ownership.
+ * GROUP_NO: `error` has the reason. GROUP_UNSURE: not yet, because batond is starting or busy, the
+ * lease has not been renewed or the journal lags. */
 enum group_answer group_can_take_over(const struct group *group, struct baton_error *error);
 
-/* Among peers: as what the store records the grant that is being requested. */
-enum group_move_kind group_grant_kind(const struct group *group);
+/* Peer mode: returns the kind of move to store in etcd when ownership is granted. */
+enum group_move_kind group_get_move_kind_for_new_owner(const struct group *group);
 
-/* Among peers: may this node serve now only because all others consent (failsafe)? */
-bool group_serves_by_consent(const struct group *group);
+bool group_is_serving_without_etcd(const struct group *group);
 
-/* Among peers: should clients come to this node? It owns the group, its lease or the others'
- * consent lasts beyond `now_ms`, and the service runs and answers. The caller gives the time,
- * because the group's own is old after the daemon has stood still. */
-bool group_serves_here(const struct group *group, int64_t now_ms);
+/* Peer mode: returns true if clients should connect to this node: it owns the group, its lease or
+ * the peers' consent lasts beyond `now_ms`, and the service runs and responds. The caller passes
+ * the time, because the group's clock is stale after the daemon was suspended. */
+bool group_is_serving_locally(const struct group *group, int64_t now_ms);
 
-/* Take the endpoint and the token directory of a node from the site of a reload. */
-void group_set_endpoint(struct group *group, int node, const struct site *site);
+/* Updates a node's connection endpoint and fencing token directory from the configuration. */
+void group_update_node_endpoint(struct group *group, int node, const struct site *site);
 
-/* BATON_REFUSED while an operation is under way. */
-enum baton_err group_may_reload(const struct group *group, struct baton_error *error);
+/* Checks whether the policy may be reloaded. Returns BATON_REFUSED during an operation. */
+enum baton_err group_check_reload_allowed(const struct group *group, struct baton_error *error);
 
-/* Other rules (a reloaded policy) for the same nodes, if group_may_reload allows it. The
- * health of probes that keep their name is kept. */
+/* Replaces the rules with those of a reloaded policy, if group_check_reload_allowed allows it. The
+ * nodes stay the same, and probes that keep their name keep their state. */
 enum baton_err group_set_rules(
     struct group *group, const struct group_rules *rules, struct baton_error *error);
 
-/* Would `node` be taken as `event` asks, right now? BATON_OK or BATON_REFUSED with what
- * blocks it. Changes nothing. */
-enum baton_err group_may(
+/* Checks whether `node` may take over now by `event` (FSM_PROMOTE or FSM_RECLAIM). Returns
+ * BATON_OK, or BATON_REFUSED with the reason. Changes nothing. */
+enum baton_err group_check_takeover_allowed(
     const struct group *group, int node, enum fsm_event event, struct baton_error *error);
 
-/* What the group does now, as a row of the table of decisions; during an order, the row that gave
- * it. */
-const struct decision_row *group_decision(const struct group *group);
+/* Returns the decision row that applies now, or the row that began the running operation. */
+const struct decision_row *group_current_decision(const struct group *group);
 
-/* Is it worth asking the policy for `remediation` on `node`? BATON_REFUSED says why not. The
- * decision table may still refuse it. */
-enum baton_err group_may_remediation(
+/* Checks whether `remediation` may run on `node`, before the policy is consulted. Returns
+ * BATON_REFUSED with the reason if not. The decision table may still refuse the remediation. */
+enum baton_err group_check_remediation_allowed(
     const struct group *group, int node, int remediation, struct baton_error *error);
 
-/* Does an alarm from outside want that `node` takes over, by FSM_PROMOTE or FSM_RECLAIM? Only where
- * the policy's rules let alarms want anything. */
-bool group_wanted(const struct group *group, int node, enum fsm_event event);
+/* Returns true if an external alarm requests that `node` take over by `event` (FSM_PROMOTE or
+ * FSM_RECLAIM). Always false unless the policy lets alarms request moves. */
+bool group_is_move_requested_by_alert(const struct group *group, int node, enum fsm_event event);
 
-/* An alarm that stands and speaks of `node`; NULL: none. */
-const struct group_alert *group_alert_of(const struct group *group, int node);
+/* Returns an open alarm that concerns `node`, or NULL. */
+const struct group_alert *group_find_open_alert(const struct group *group, int node);
 
-/* Of a note's name: does an alarm stand since then? GROUP_YES, GROUP_NO; GROUP_UNSURE: it is no
- * note of an alarm. `*all`: none of any node stands any more. */
-enum group_answer group_alert_noted(const char *name, bool *all);
+/* Interprets the name of a journal note. Returns GROUP_YES if an alarm is open after the note,
+ * GROUP_NO if not, and GROUP_UNSURE for other notes. Sets `*all` if the note closes all alarms. */
+enum group_answer group_parse_alarm_journal_note(const char *name, bool *all);
 
-/* How long a policy can't move to a node after so many moves to it failed in a row: a start
- * that fails is not tried again and again. */
-int64_t group_start_rest_ms(int fails);
+/* Returns the delay before a node is tried again after `fails` consecutive failed starts. */
+int64_t group_start_backoff_ms(int fails);
 
-/* May a move begin now? BATON_REFUSED, with the reason: it is paused, on hold, starts up, or
- * something is under way. An operator may move it in a hold that is no fault. */
-enum baton_err group_admit_move(const struct group *g, bool by_operator, struct baton_error *error);
+/* Checks whether a move may begin. Returns BATON_REFUSED with the reason if the group is paused,
+ * blocked, starting up or busy. Some blocks that are not faults still allow a move. */
+enum baton_err group_check_move_allowed(
+    const struct group *g, bool by_operator, struct baton_error *error);
 
-/* Unplanned moves within the last day that no operator wanted. */
-int group_moves(const struct group *group);
-/* Does the machine answer at all, whatever its service does? */
-bool group_node_answers(const struct group *group, int node);
+/* Returns the number of automatic failovers within the last 24 hours. */
+int group_count_recent_failovers(const struct group *group);
+/* Returns true if the machine responds to a status check or probe, even if its service is down. */
+bool group_is_node_reachable(const struct group *group, int node);
 
-/* A policy leaves an owner that serves no sooner than then: the more often the service was moved
- * within a day without an operator's command, the longer. In the past: at once. */
-int64_t group_kept_ms(const struct group *group);
+/* Returns the earliest time at which the policy may move the service off a serving owner. The delay
+ * grows with the number of automatic failovers within the last 24 hours. */
+int64_t group_move_damping_end_ms(const struct group *group);
 
-/* Does a probe rest on a node now (see enum group_probe_on)? */
-bool group_probe_rests(const struct group *group, int node, int probe);
+/* Returns true if the probe does not run on the node in its current role (enum group_probe_on). */
+bool group_is_probe_inactive(const struct group *group, int node, int probe);
 
-/* Is the node in maintenance for hours at `wall_ms`, and nobody has given that an end? */
-bool group_maintenance_forgotten(const struct group_node *node, int64_t wall_ms);
+/* Returns true if the node has been in maintenance for hours at `wall_ms`, with no end time. */
+bool group_is_maintenance_overdue(const struct group_node *node, int64_t wall_ms);
 
-/* The name of a step's resource, fence level or remediation; "" if it has none. */
-const char *group_step_subject(const struct group *group, enum group_step_kind kind, int action);
+/* Returns the name of a step's resource, fence level or remediation, or "" if it has none. */
+const char *group_step_action_name(
+    const struct group *group, enum group_step_kind kind, int action);
 
-/* How often a step is tried at most. */
-int group_step_attempts(const struct group *group, enum group_step_kind kind, int action);
+int group_step_max_attempts(const struct group *group, enum group_step_kind kind, int action);
 
-/* Is an operation or a move under way? */
 bool group_is_busy(const struct group *group);
 
-/* Does a move of this kind give the group to another node? */
-bool group_is_handover(enum group_move_kind kind);
+bool group_move_changes_owner(enum group_move_kind kind);
 
-/* Does anything wait until the journal has the last record? */
-bool group_awaits_journal(const struct group *group);
+bool group_is_waiting_for_journal(const struct group *group);
 
-/* Index of a node by name, GROUP_NOBODY if there is none. */
+/* Returns the index of the node with this name, or GROUP_NOBODY. */
 int group_find_node(const struct group *group, const char *name);
 
-/* The token in a grant's record (its name), 0 where there is none. */
-uint64_t group_token(const char *name);
+/* Parses the fencing token in the name of a GRANT journal record. Returns 0 if there is none. */
+uint64_t group_parse_fencing_token(const char *name);
 
-/* A drill is planned, has begun or ended, at `wall_ms`: what is known then. `value` and `text` are
- * those of its record. They come in their order. */
-void group_drill_take(
+/* Updates `drills` from the `value` and `text` of a drill record that was written at `wall_ms`.
+ * Records must be applied in order. */
+void group_apply_drill_record(
     struct group_drills *drills, enum group_drill what, const int64_t value[2], const char *text,
     int64_t wall_ms);
 
-/* Names for logs, JSON and hooks. Never NULL. */
-const char *group_node_name(const struct group *group, int node); /* "nobody" */
-const char *group_move_name(enum group_move_kind kind);
-enum group_move_kind group_move_named(const char *name); /* NONE: none is called so */
+/* These functions return names for logs, JSON and hooks, and never return NULL. */
+const char *group_node_name(const struct group *group, int node); /* default: "nobody" */
+const char *group_move_kind_name(enum group_move_kind kind);
+enum group_move_kind group_parse_move_kind(const char *name); /* NONE for an unknown name */
 const char *group_step_name(enum group_step_kind kind);
-/* What a step does, in words: "stop postfix", "fence: hook fence", "status". Its
- * action's name is not given twice where it says the kind itself. Returns `text`. */
-const char *group_step_words(
+/* Writes a description of a step to `text`, such as "stop postfix" or "fence: ipmi", and returns
+ * `text`. The kind of step is omitted if the action's name already begins with it. */
+const char *group_format_step(
     const struct group *group, enum group_step_kind kind, int action, char *text, size_t size);
 const char *group_step_status_name(enum group_step_status status);
 const char *group_resource_state_name(enum group_resource_state state);
 const char *group_outcome_name(enum group_outcome outcome);
-const char *group_answer_name(enum group_answer answer);
-const char *group_blocked_name(enum group_blocked blocked);
+const char *group_yes_no_unsure_name(enum group_answer answer);
+const char *group_blocked_reason_name(enum group_blocked blocked);
 const char *group_notice_name(enum group_notice notice);
-const char *group_record_name(enum group_record_kind kind);
-/* False: no record is called so. */
-bool group_record_named(const char *name, enum group_record_kind *kind);
+const char *group_record_kind_name(enum group_record_kind kind);
+/* Converts the name of a record kind to its enum value. Returns false for an unknown name. */
+bool group_parse_record_kind(const char *name, enum group_record_kind *kind);
 const char *group_command_name(enum group_command command);
-const char *group_drill_name(enum group_drill what);
+const char *group_drill_phase_name(enum group_drill what);
 
 #endif

@@ -1,24 +1,23 @@
-/* What the files of core/engine/group know of one another; nobody else includes it, but for the
- * tests that break the invariants.
+/* Declarations shared by the files of core/engine/group. Outside this directory, only the tests
+ * that violate invariants on purpose include this header.
  *
- *   group.c       set-up, and one step
- *   rules.c       what a policy lays down
- *   belief.c      evidence: the states of resources, and which nodes are clear
- *   node.c        a node's probes, its health, and its edges of the state machine
- *   owner/        which node owns the group: by the journal, or by a lease
- *   intent/       what the policy, operators, alarms and maintenance want
- *   facts.c       all of that as input for the decision table
+ *   group.c       creates a group, and dispatches its events
+ *   rules.c       validates and replaces the rules from the policy
+ *   belief.c      tracks the states of resources, and which nodes are clear
+ *   node.c        tracks a node's probes, health and state transitions
+ *   owner/        determines the owner, from the journal or from a lease
+ *   intent/       handles requests of the policy, operators, alarms and maintenance
+ *   facts.c       builds the input of the decision table
  *   decision/     the decision table
- *   decide.c      asks the table, and follows its row
- *   operation.c   the steps of an operation, and what follows from their ends
- *   step.c        one step: recorded, run, ended, tried again
- *   move.c        the records and notices of a move
- *   hold.c        why the group is blocked
- *   shadow.c      a group that only reports what it would do
- *   memory.c      what the records mean after a restart
- *   check.c       the invariants
- *   effects.c     filling the list of effects
- */
+ *   decide.c      looks up the matching row, and executes it
+ *   operation.c   builds the steps of an operation, and handles their results
+ *   step.c        records, runs and retries one step
+ *   move.c        creates the records and notices of a move
+ *   blocked.c     blocks and unblocks the group
+ *   shadow.c      reports what a group in shadow mode would do
+ *   memory.c      rebuilds state from journal records after a restart
+ *   check.c       checks the invariants
+ *   effects.c     appends to the list of effects */
 #ifndef BATON_ENGINE_GROUP_INTERNAL_H
 #define BATON_ENGINE_GROUP_INTERNAL_H
 
@@ -27,192 +26,194 @@
 #include "engine/group/group.h"
 #include "engine/group/owner/owner.h"
 
-/* How long the group waits: */
-#define GROUP_REST_MS           60000 /* after a planned move that was cancelled or undone */
-#define GROUP_START_REST_MS     5000 /* after a failed start; twice as long after each further one */
-#define GROUP_START_REST_MAX_MS 120000 /* after a failed start, at most */
-#define GROUP_KEEP_MS           60000  /* before a policy may leave a server after the third move */
-#define GROUP_STOP_RETRY_MS     30000  /* after a failed stop */
-#define GROUP_FINISH_MS         60000  /* for a move to end, before a pause begins */
-#define GROUP_LEAVE_MS          30000  /* for the policy, when the owner has stopped serving */
-#define GROUP_SILENT_MS         3000   /* for any answer, before a server is fenced */
-#define GROUP_LATE_MS           500    /* for the end of a step, after its deadline */
-#define GROUP_STOP_AGAIN_MS     60000  /* after a failed fence; then longer */
-#define GROUP_AGAIN_MAX_MS      120000 /* the same, at most, while nobody is served */
-#define GROUP_NO_BETTER_MS      600000 /* before one that fails is left for one that failed, too */
-#define GROUP_REFUSED_MS        10000  /* after the lease store has refused a request */
-#define GROUP_UNANSWERED_MS     2000   /* after the lease store has not answered a request */
-#define GROUP_PREPARE_MS        5000   /* for the target of a move to agree */
-#define GROUP_TAKE_UP_MS        60000  /* after it has refused the baton to a server that serves */
+/* Delays, back-offs and timeouts of a group, in milliseconds. */
+#define GROUP_MOVE_BACKOFF_MS    60000  /* failback delay after a failed planned move */
+#define GROUP_RETRY_START_MS     5000   /* delay after a failed start; doubles with each failure */
+#define GROUP_RETRY_START_MAX_MS 120000 /* upper limit of the delay after a failed start */
+#define GROUP_KEEP_MS            60000  /* minimum stay on a node after the third failover */
+#define GROUP_STOP_RETRY_MS      30000  /* delay before a failed stop is retried */
+#define GROUP_FINISH_MS          60000  /* time that a running move gets before the group pauses */
+#define GROUP_LEAVE_MS           30000  /* time for the policy to react when the owner fails */
+#define GROUP_SILENT_MS          3000   /* time without a response before a node is fenced */
+#define GROUP_LATE_MS            500    /* grace period for a step's result after its deadline */
+#define GROUP_STOP_AGAIN_MS      60000  /* first retry delay after a failed fence or stop */
+#define GROUP_AGAIN_MAX_MS       120000 /* upper limit of retry delays while the service is down */
+#define GROUP_NO_BETTER_MS       600000 /* longest move delay when both nodes are failing */
+#define GROUP_REFUSED_MS         10000  /* retry delay after etcd refused a request */
+#define GROUP_UNANSWERED_MS      2000   /* retry delay after a request to etcd timed out */
+#define GROUP_PREPARE_MS         5000   /* timeout for the target of a move to agree */
+#define GROUP_ADOPT_RETRY_MS     60000  /* retry delay after a serving node was denied ownership */
 
-/* `at_ms` if it is still to come and before `first_ms`; else `first_ms`. */
-static inline int64_t sooner_ms(const struct group *g, int64_t first_ms, int64_t at_ms)
+/* Returns `at_ms` if it is in the future and earlier than `first_ms`, otherwise `first_ms`. */
+static inline int64_t pick_earliest_ms(const struct group *g, int64_t first_ms, int64_t at_ms)
 {
     return at_ms > g->now_ms && at_ms < first_ms ? at_ms : first_ms;
 }
 
-/* Whole seconds until then, for "%lld s". */
+/* Returns the seconds until `at_ms`, rounded up, for printing with "%lld s". */
 static inline long long seconds_until(const struct group *g, int64_t at_ms)
 {
     return (at_ms - g->now_ms + 999) / 1000;
 }
 
-/* Into an array of char; what is too long is cut. */
+/* Copy or format text into a char array, truncating it if it is too long. */
 #define SET_TEXT(array, text)   text_copy(array, sizeof(array), text)
-#define FORMAT_TEXT(array, ...) effects_text(array, sizeof(array), __VA_ARGS__)
+#define FORMAT_TEXT(array, ...) format_truncated_utf8(array, sizeof(array), __VA_ARGS__)
 
 /* group.c */
-int64_t group_recalled_ms(const struct group_setup *setup, int64_t wall_ms);
+int64_t group_wall_time_to_monotonic_ms(const struct group_setup *setup, int64_t wall_ms);
 
-void group_settle_again(struct group *g, struct group_effects *fx, const char *why);
+void group_recheck_all_nodes(struct group *g, struct group_effects *fx, const char *why);
 
 /* effects.c */
-struct group_record *effects_record(
+struct group_record *effects_add_journal_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text);
-/* One that is found again by its name. */
-struct group_record *effects_note(
+/* Queues a free-form journal record, which `name` identifies when the journal is read back. */
+struct group_record *effects_add_journal_note(
     struct group *g, struct group_effects *fx, int node, const char *name, const char *text);
-struct group_record *effects_notice(
+struct group_record *effects_add_notice(
     struct group_effects *fx, enum group_notice notice, int node, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-void effects_run(
+void effects_add_step_request(
     struct group_effects *fx, enum group_effect_kind kind, const struct group_step_ref *ref,
     const struct group_step_state *step);
-void effects_look(struct group_effects *fx, int node);
-void effects_text(char *to, size_t size, const char *format, ...)
+void effects_add_status_check(struct group_effects *fx, int node);
+void format_truncated_utf8(char *to, size_t size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* belief.c */
 enum evidence {
-    EVIDENCE_START,    /* a start or a remediation is about to be sent */
-    EVIDENCE_SEEN,     /* a status shows a resource or a listener */
-    EVIDENCE_NOT_SEEN, /* a status shows everything stopped */
-    EVIDENCE_REBOOTED, /* likewise, in a later boot */
-    EVIDENCE_STOPPED,  /* the stop list has run, a status agrees, and the share is synced */
-    EVIDENCE_FENCED,   /* by a fence, or by the word of an operator */
+    EVIDENCE_START,    /* a start or a remediation is about to be sent to the node */
+    EVIDENCE_SEEN,     /* a status check shows a resource or a listening process */
+    EVIDENCE_NOT_SEEN, /* a status check shows all resources as stopped */
+    EVIDENCE_REBOOTED, /* all resources are stopped, and the node has rebooted */
+    EVIDENCE_STOPPED,  /* all resources were stopped and checked, and the share is synced */
+    EVIDENCE_FENCED,   /* the node was fenced, or an operator confirmed it stopped */
     EVIDENCE_PAUSE_ENDED,
     EVIDENCE_NOT_MOVED, /* the active node still serves after a pause */
 };
-void belief_load(struct group *g, const struct group_memory *memory);
-void belief_update(struct group *g, struct group_effects *fx, int node, enum evidence evidence);
-/* `status` is NULL if the node did not answer the request of `requested_ms`. */
-void belief_read_status(
+void belief_restore_node_states(struct group *g, const struct group_memory *memory);
+void belief_update_stopped_or_running(
+    struct group *g, struct group_effects *fx, int node, enum evidence evidence);
+/* Applies the result of a status check sent at `requested_ms`. `status` is NULL on a timeout. */
+void belief_apply_status_check(
     struct group *g, struct group_effects *fx, int node, const struct group_status *status,
     int64_t requested_ms, const char *detail);
-/* A step has left the resource in this state. */
-void belief_set_resource(
+void belief_set_resource_state(
     struct group *g, int node, int resource, enum group_resource_state state, const char *detail);
-/* The last status is out of date, and so is any that is on its way. */
-void belief_drop_status(struct group *g, int node, const char *why);
-/* Clears the node if its last status is enough for that. */
-void belief_review(struct group *g, struct group_effects *fx, int node);
-void belief_end_pause(struct group *g, struct group_effects *fx, int node);
-/* Copies what the node's own Baton has published. */
-void belief_mirror(struct group *g, int node, const struct group_member *member);
-/* Call it before `rules` replace those of the group. */
-void belief_change_resources(struct group *g, int node, const struct group_rules *rules);
-/* The first resource in this state; -1 if there is none. */
-int belief_find(const struct group *g, int node, enum group_resource_state state);
+/* Invalidates the node's last status, and the results of status checks that are in flight. */
+void belief_invalidate_node_status(struct group *g, int node, const char *why);
+void belief_mark_stopped_if_proven(struct group *g, struct group_effects *fx, int node);
+void belief_invalidate_node_after_pause(struct group *g, struct group_effects *fx, int node);
+void belief_copy_peer_resource_states(struct group *g, int node, const struct group_member *member);
+/* Adapts the node's resource list to new `rules`. Call it before the group's rules are replaced. */
+void belief_remap_resource_states(struct group *g, int node, const struct group_rules *rules);
+/* Returns the index of the node's first resource in `state`, or -1. */
+int belief_find_resource_in_state(const struct group *g, int node, enum group_resource_state state);
 bool belief_is_crash_loop(const struct group *g, int node, int resource);
 
 /* node.c */
-void node_transit(
+void node_apply_transition(
     struct group *g, struct group_effects *fx, int node, enum fsm_event event, unsigned more_facts,
     const char *why);
-unsigned node_facts(const struct group *g, int node);
-/* The group has another owner than `from`. Either may be GROUP_NOBODY. */
-void node_change_roles(struct group *g, struct group_effects *fx, int from, const char *why);
-void node_adopted(struct group *g, struct group_effects *fx, int node, const char *why);
-void node_forget_failures(struct group *g, int node);
-void node_ask_anew(struct group *g, int node);
-void node_forget(struct group *g, struct group_effects *fx, int node, const char *why);
-void node_forget_starting(struct group *g, int node, bool all, int64_t health_ms);
-void node_observed(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void node_answered(struct group *g, int node, int64_t requested_ms);
-void node_start_failed(struct group *g, int node);
-void node_use_up_restarts(struct group *g, int node);
-int64_t node_unseen_ms(const struct group *g, int node);
-const char *node_unseen_why(const struct group *g, int node);
-bool node_is_up(const struct group *g, int node);
-bool node_is_well(const struct group *g, int node);
-void node_judge(struct group *g, int node);
-bool node_about_to_fail(const struct group *g, int node);
-void node_follow(struct group *g, struct group_effects *fx, int node);
+unsigned node_get_transition_conditions(const struct group *g, int node);
+/* Updates both nodes after ownership passed from `from` to g->owner. Either may be GROUP_NOBODY. */
+void node_update_after_owner_change(
+    struct group *g, struct group_effects *fx, int from, const char *why);
+void node_adopt_as_owner(struct group *g, struct group_effects *fx, int node, const char *why);
+void node_reset_failed_probes(struct group *g, int node);
+void node_reset_probes(struct group *g, int node);
+void node_reset_health(struct group *g, struct group_effects *fx, int node, const char *why);
+void node_reset_probes_failed_at_start(struct group *g, int node, bool all, int64_t health_ms);
+void node_apply_probe_result(
+    struct group *g, struct group_effects *fx, const struct group_event *ev);
+void node_clear_failures_if_responding(struct group *g, int node, int64_t requested_ms);
+void node_count_failed_start(struct group *g, int node);
+void node_exhaust_restart_attempts(struct group *g, int node);
+int64_t node_unreachable_since_ms(const struct group *g, int node);
+const char *node_why_stop_is_unconfirmed(const struct group *g, int node);
+bool node_runs_all_resources(const struct group *g, int node);
+bool node_is_serving_clients(const struct group *g, int node);
+void node_update_health(struct group *g, int node);
+bool node_has_probe_starting_to_fail(const struct group *g, int node);
+void node_update_state(struct group *g, struct group_effects *fx, int node);
 
 /* intent.c */
-void intent_load(struct group *g, const struct group_open_move *open);
-void intent_resume(struct group *g, struct group_effects *fx);
-void intent_set(
+void intent_restore_unfinished_move(struct group *g, const struct group_open_move *open);
+void intent_resume_move(struct group *g, struct group_effects *fx);
+void intent_begin_move(
     struct group *g, struct group_effects *fx, struct group_intent intent, const char *why);
-/* Does nothing if there is no intent. */
-void intent_end(struct group *g, struct group_effects *fx, bool fulfilled, const char *why);
-/* Ends an intent that is fulfilled, or that `row` does not lead to. */
-void intent_review(
+/* Ends the current move request and its move. Does nothing if no move is requested. */
+void intent_end_move(struct group *g, struct group_effects *fx, bool fulfilled, const char *why);
+/* Ends the move request if it is fulfilled, or if the decision `row` leads to another node. */
+void intent_end_move_if_resolved(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts);
-bool intent_is_planned(const struct group *g);
-bool intent_involves(const struct group *g, int node);
+bool intent_is_planned_move(const struct group *g);
+bool intent_move_involves_node(const struct group *g, int node);
 
 /* alert.c */
-void alert_recall(struct group *g, const struct group_setup *setup);
-void alert_take(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void alert_moved(struct group *g); /* somebody owns the group, maybe another one */
-void alert_review(struct group *g, struct group_effects *fx);
-void alert_drop(struct group *g);
-int64_t alert_wake_ms(const struct group *g);
-enum baton_err alert_may_reclaim(const struct group *g, int node, struct baton_error *error);
+void alert_restore(struct group *g, const struct group_setup *setup);
+void alert_handle_event(struct group *g, struct group_effects *fx, const struct group_event *ev);
+void alert_reset_request_on_new_owner(struct group *g);
+void alert_expire_move_request(struct group *g, struct group_effects *fx);
+void alert_cancel_move_request(struct group *g);
+int64_t alert_next_wakeup_ms(const struct group *g);
+enum baton_err alert_refuse_failback_if_alarm_open(
+    const struct group *g, int node, struct baton_error *error);
 
 /* override.c */
-void override_take(struct group *g, struct group_effects *fx, int node);
-void override_recall(struct group *g, const struct group_memory *memory);
-void override_keep(struct group *g, const struct group_rules *rules);
-bool override_stays(const struct group *g);
-void override_review(struct group *g, struct group_effects *fx);
+void override_pin_forced_node(struct group *g, struct group_effects *fx, int node);
+void override_restore_forced_node(struct group *g, const struct group_memory *memory);
+void override_remap_tolerated_probes(struct group *g, const struct group_rules *rules);
+bool override_is_node_forced(const struct group *g);
+void override_unpin_node_if_obsolete(struct group *g, struct group_effects *fx);
 
 /* facts.c */
-bool facts_silent(const struct group *g, int node);
-bool facts_seen(const struct group *g, int node);
-bool facts_lacks(const struct group *g, int node);
-enum group_answer facts_own(const struct group *g, int node);
-bool facts_asks(const struct group *g);
-bool facts_paused(const struct group *g);
-bool facts_stuck(const struct group *g, int node);
-/* The first managed node but `node` that is not clear, or GROUP_NOBODY. */
-int facts_rival(const struct group *g, int node);
-/* As if no operation were under way, and `intent` were the group's. */
-void facts_gather(const struct group *g, const struct group_intent *intent, struct situation *now);
-int64_t facts_wake_ms(const struct group *g);
+bool facts_is_node_unresponsive(const struct group *g, int node);
+bool facts_is_reachable(const struct group *g, int node);
+bool facts_has_unmet_required_probe(const struct group *g, int node);
+enum group_answer facts_service_probe_status(const struct group *g, int node);
+bool facts_is_approval_required(const struct group *g);
+bool facts_is_paused(const struct group *g);
+bool facts_is_in_failed_stop_backoff(const struct group *g, int node);
+/* Returns the first managed node besides `node` that may run the service, or GROUP_NOBODY. */
+int facts_find_possibly_running_node(const struct group *g, int node);
+/* Builds the decision table's input for the move request `intent`, as if no operation ran. */
+void facts_gather_decision_inputs(
+    const struct group *g, const struct group_intent *intent, struct situation *now);
+int64_t facts_next_wakeup_ms(const struct group *g);
 
 /* decide.c */
-void decide(struct group *g, struct group_effects *fx);
+void decide_and_run_operations(struct group *g, struct group_effects *fx);
 
 /* rules.c */
-void rules_make_steps(struct group *g); /* anew, for the rules that it has */
-void rules_rest_probes(struct group *g);
+void rules_allocate_move_steps(struct group *g);
+void rules_mark_inactive_probes(struct group *g);
 
 /* operation.c */
 void operation_begin(
     struct group *g, const struct decision_row *row, const struct situation_facts *facts);
-/* The current step has had its last attempt. */
-void operation_continue(struct group *g, struct group_effects *fx, enum group_outcome outcome);
-/* Ends the operation, if there is one, where it is. The intent stays. */
+/* Handles the final outcome of the current step, then loads the next step or ends the operation. */
+void operation_on_step_ended(struct group *g, struct group_effects *fx, enum group_outcome outcome);
+/* Cancels the current operation, if there is one, and keeps the move request. */
 void operation_interrupt(struct group *g, struct group_effects *fx, const char *why);
-/* Ends the operation and the intent. Nothing is undone. */
+/* Cancels the current operation and the move request. Completed steps are not rolled back. */
 void operation_abort(struct group *g, struct group_effects *fx, const char *why);
-bool operation_is(const struct group *g, enum decision_operation order);
-bool operation_is_on(const struct group *g, int node);
-/* Is no operation under way, or only one that gives way to any other? */
-bool operation_gives_way(const struct group *g);
+bool operation_has_kind(const struct group *g, enum decision_operation operation);
+bool operation_is_on_node(const struct group *g, int node);
+/* Returns true if no operation is running, or only a remediation that any other may preempt. */
+bool operation_is_preemptible(const struct group *g);
 
 /* step.c */
-/* Takes the current step to its next status. False: it has to wait. */
+/* Advances the operation's current step (journal, run, retry). Returns false if it has to wait. */
 bool step_advance(struct group *g, struct group_effects *fx);
-void step_ended(struct group *g, struct group_effects *fx, const struct group_event *ev);
+void step_handle_result(struct group *g, struct group_effects *fx, const struct group_event *ev);
 void step_cancel(struct group *g, struct group_effects *fx, const char *why);
-bool step_starts_resource(const struct group *g);
-bool step_timed_out(const struct group *g);
+bool step_is_starting_resource(const struct group *g);
+bool step_has_timed_out(const struct group *g);
 int64_t step_start_timeout_ms(const struct group *g, int node, int resource);
-int64_t step_wake_ms(const struct group *g);
+int64_t step_next_wakeup_ms(const struct group *g);
 
 /* move.c */
 bool move_is_planned(enum group_move_kind kind);
@@ -220,84 +221,87 @@ void move_init(struct group *g, enum group_move_kind kind, int target, const cha
 void move_begin(
     struct group *g, struct group_effects *fx, enum group_move_kind kind, int target,
     const char *why);
-/* Copies the current step of the operation. Returns its index in the move, or -1. */
-int move_show_step(struct group *g, bool is_new);
+/* Copies the operation's current step into the move's step list. Returns its index, or -1. */
+int move_store_current_step(struct group *g, bool is_new);
 void move_end(struct group *g, struct group_effects *fx, bool done, const char *why);
 
-/* hold.c */
-void blocked_begin(
+/* blocked.c */
+void blocked_block_group(
     struct group *g, struct group_effects *fx, enum group_blocked blocked, int node,
     const char *format, ...) __attribute__((format(printf, 5, 6)));
-/* Begins and ends the holds that wait for a node or a person, as `row` requires. */
-void blocked_review(
+/* Blocks or unblocks the group, by whether the decision `row` waits for a node or an operator. */
+void blocked_block_or_unblock_group(
     struct group *g, struct group_effects *fx, const struct decision_row *row,
     const struct situation_facts *facts);
-bool blocked_is_fault(enum group_blocked blocked);
-void blocked_until_approved(struct group *g, struct group_effects *fx, int node);
-void blocked_end(struct group *g, struct group_effects *fx, const char *why);
-int64_t blocked_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
-void blocked_count_move(struct group *g); /* an unplanned one, now */
+bool blocked_is_caused_by_daemon_fault(enum group_blocked blocked);
+void blocked_block_until_approved(struct group *g, struct group_effects *fx, int node);
+void blocked_unblock_group(struct group *g, struct group_effects *fx, const char *why);
+int64_t compute_exponential_backoff_ms(int64_t first_ms, int factor, int tries, int64_t most_ms);
+void group_record_failover_time(
+    struct group *g); /* records an unplanned move at the current time */
 
 /* admission.c */
-int admission_best_target(const struct group *g, int except);
-/* Would the decision table follow this intent? */
-enum baton_err admit_intent(
+int admission_find_best_target(const struct group *g, int except);
+/* Checks whether the decision table would act on this move request. BATON_REFUSED says why not. */
+enum baton_err admission_check_move_request(
     const struct group *g, struct group_intent intent, struct baton_error *error);
-/* Would the decision table run g->repair? */
-enum baton_err admit_repair(const struct group *g, struct baton_error *error);
-enum baton_err admit_state(const struct group *g, bool by_operator, struct baton_error *error);
+/* Checks whether the decision table would run the remediation in g->repair. */
+enum baton_err admission_check_repair_is_safe(const struct group *g, struct baton_error *error);
+enum baton_err admission_check_group_can_move(
+    const struct group *g, bool by_operator, struct baton_error *error);
 
 /* commands.c */
-enum baton_err commands_propose(
+enum baton_err commands_handle_proposed_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
-enum baton_err commands_remediation(
+enum baton_err commands_handle_remediation(
     struct group *g, const struct group_event *ev, struct baton_error *error);
-enum baton_err commands_operator(
+enum baton_err commands_handle_operator_command(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error);
 
 /* shadow.c */
-void shadow_begin(struct group *g);
-void shadow_review(struct group *g);
-bool shadow_reported(const struct group *g, enum group_move_kind kind, int node, int action);
-/* Reports what the move would have done. `end` names the step that was not run. */
-void shadow_report(struct group *g, struct group_effects *fx, const char *end);
-void shadow_describe(const struct group *g, struct situation *now);
-void shadow_forget(struct group *g);
+void shadow_init(struct group *g);
+void shadow_rearm_reports_on_change(struct group *g);
+bool shadow_is_already_reported(
+    const struct group *g, enum group_move_kind kind, int node, int action);
+/* Shadow mode: reports what the move would have done. `end` names the step that was skipped. */
+void shadow_report_move(struct group *g, struct group_effects *fx, const char *end);
+void shadow_infer_stopped_servers(const struct group *g, struct situation *now);
+void shadow_forget_reported_actions(struct group *g);
 
-/* maintenance.c. `until_ms` is wall time; 0: no end was given. For a node that is in maintenance
- * already, maintenance_ask only sets another end. */
-enum baton_err maintenance_admit(
+/* maintenance.c. `until_ms` is the wall time of the end, or 0 for none. If the node is already in
+ * maintenance, maintenance_request only changes the end time. */
+enum baton_err maintenance_check_request(
     const struct group *g, int node, int64_t until_ms, struct baton_error *error);
-void maintenance_ask(
+void maintenance_request(
     struct group *g, struct group_effects *fx, int node, int64_t until_ms, const char *why);
-void maintenance_review(struct group *g, struct group_effects *fx, int node);
-/* Makes the ends and the reminders that are due. */
-void maintenance_follow_clock(struct group *g, struct group_effects *fx);
-int64_t maintenance_wake_ms(const struct group *g);
-void maintenance_recall(struct group *g, const struct group_memory *memory, int node);
-/* Takes what a peer says of its maintenance. It goes into our journal too, because a server in
- * maintenance is often switched off and can't say it again. */
-void maintenance_mirror(
+void maintenance_resolve_pending_request(struct group *g, struct group_effects *fx, int node);
+void maintenance_expire_or_send_reminder(struct group *g, struct group_effects *fx);
+int64_t maintenance_next_wakeup_ms(const struct group *g);
+void maintenance_restore(struct group *g, const struct group_memory *memory, int node);
+/* Copies the maintenance state that a peer has published. The state is also written to the local
+ * journal, because a server in maintenance is often switched off and can't publish it again. */
+void maintenance_copy_from_peer(
     struct group *g, struct group_effects *fx, int node, const struct group_member *member);
 enum baton_err maintenance_end(
     struct group *g, struct group_effects *fx, int node, const char *why,
     struct baton_error *error);
 
 /* memory.c: drills */
-void drill_note(struct group *g, struct group_effects *fx, const struct group_event *ev);
+void drill_record_event(struct group *g, struct group_effects *fx, const struct group_event *ev);
 
 /* fencing_token.c */
-void fencing_token_recall(struct group *g, const struct group_memory *memory, int node);
-extern const char fencing_token_stranger[]; /* what is said of one */
-void fencing_token_take(struct group *g, struct group_effects *fx, const struct group_event *ev);
-void fencing_token_sign(const struct group *g, struct group_record *record);
-/* Has the node yet to show that it is the machine that Baton knows? */
-bool fencing_token_pending(const struct group *g, int node);
-void fencing_token_recheck(struct group *g, int node);
+void fencing_token_restore(struct group *g, const struct group_memory *memory, int node);
+extern const char fencing_token_missing_text[]; /* error: a node has lost its fencing token */
+void fencing_token_handle_response(
+    struct group *g, struct group_effects *fx, const struct group_event *ev);
+void fencing_token_add_to_record(const struct group *g, struct group_record *record);
+/* Returns true if the node has yet to prove its identity by reporting its fencing token. */
+bool fencing_token_is_unverified(const struct group *g, int node);
+void fencing_token_mark_for_recheck(struct group *g, int node);
 
 /* check.c */
-void check_invariants(struct group *g, struct group_effects *fx, int first);
+void freeze_group_if_invariant_broken(struct group *g, struct group_effects *fx, int first);
 
 #endif

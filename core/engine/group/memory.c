@@ -1,16 +1,17 @@
-/* What records mean for a group that begins again. */
+/* Rebuilds a group's persistent state from its journal records, and records drills. */
 #include "engine/group/memory.h"
 #include "internal.h"
 
 #include <string.h>
 
-void group_memory_init(struct group_memory *memory)
+void group_memory_init_empty(struct group_memory *memory)
 {
     memset(memory, 0, sizeof *memory);
     memory->owner = GROUP_NOBODY;
 }
 
-static void grant(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+static void replay_ownership_grant(
+    struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     if (record->move_kind == (int)GROUP_MOVE_FAILOVER) {
         if (memory->n_moves == GROUP_MOVES_MAX) {
@@ -23,12 +24,13 @@ static void grant(struct group_memory *memory, const struct group_record *record
     }
     memory->owner = record->node;
     memory->released = false;
-    memory->token = record->epoch >= memory->epoch ? group_token(record->name) : memory->token;
+    memory->token =
+        record->epoch >= memory->epoch ? group_parse_fencing_token(record->name) : memory->token;
     memory->epoch = record->epoch > memory->epoch ? record->epoch : memory->epoch;
     memory->granted_wall_ms = wall_ms;
 }
 
-static void note_maintenance(
+static void replay_maintenance_record(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     struct group_maintenance_wall *wall = &memory->maintenance_wall[record->node];
@@ -48,10 +50,11 @@ static void note_maintenance(
     }
 }
 
-static void note(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+static void replay_journal_note(
+    struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     bool all;
-    enum group_answer stands = group_alert_noted(record->name, &all);
+    enum group_answer is_open = group_parse_alarm_journal_note(record->name, &all);
 
     if (strcmp(record->name, GROUP_NOTE_MOVES) == 0) {
         memory->n_moves = 0;
@@ -67,27 +70,29 @@ static void note(struct group_memory *memory, const struct group_record *record,
     } else if (record->node != GROUP_NOBODY && strcmp(record->name, GROUP_NOTE_CONFIRMED) == 0) {
         memory->has_token[record->node] = false;
     } else if (record->node != GROUP_NOBODY) {
-        note_maintenance(memory, record, wall_ms);
+        replay_maintenance_record(memory, record, wall_ms);
     }
     if (all) {
         memset(memory->alert_wall_ms, 0, sizeof memory->alert_wall_ms);
-    } else if (stands != GROUP_UNSURE) {
+    } else if (is_open != GROUP_UNSURE) {
         memory->alert_wall_ms[record->node == GROUP_NOBODY ? GROUP_NODES_MAX : record->node] =
-            stands == GROUP_YES ? wall_ms : 0;
+            is_open == GROUP_YES ? wall_ms : 0;
     }
 }
 
-static void drill(struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
+static void apply_drill_record(
+    struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     enum group_drill what = GROUP_DRILL_PLANNED;
 
-    while (what < GROUP_DRILL_FAILED && strcmp(record->name, group_drill_name(what)) != 0) {
+    while (what < GROUP_DRILL_FAILED && strcmp(record->name, group_drill_phase_name(what)) != 0) {
         what++;
     }
-    group_drill_take(&memory->drills, what, record->value, record->text, wall_ms);
+    group_apply_drill_record(&memory->drills, what, record->value, record->text, wall_ms);
 }
 
-static void remember_belief(struct group_memory *memory, const struct group_record *record)
+static void replay_node_stop_state_record(
+    struct group_memory *memory, const struct group_record *record)
 {
     bool valid = record->value[0] >= 0 && record->value[0] <= GROUP_CLEAR;
 
@@ -97,8 +102,8 @@ static void remember_belief(struct group_memory *memory, const struct group_reco
     }
 }
 
-/* The journal keeps the name of a step, but not its kind. */
-void group_memory_track_start(
+/* A start step is recognised by its name, because the journal does not store the kind of a step. */
+void group_memory_update_last_failed_start(
     struct group_start_failure *failure, const struct group_record *record, int64_t wall_ms)
 {
     bool is_start = record->kind == GROUP_REC_STEP_END && strncmp(record->name, "start ", 6) == 0;
@@ -116,7 +121,7 @@ void group_memory_track_start(
     }
 }
 
-void group_memory_take(
+void group_memory_replay_journal_record(
     struct group_memory *memory, const struct group_record *record, int64_t wall_ms)
 {
     if (record->seq <= memory->seq_max) {
@@ -127,12 +132,13 @@ void group_memory_take(
         memory->move_id_max = record->move_id;
     }
     if (record->node >= 0) {
-        group_memory_track_start(&memory->start_failure[record->node], record, wall_ms);
+        group_memory_update_last_failed_start(
+            &memory->start_failure[record->node], record, wall_ms);
     }
     switch (record->kind) {
     case GROUP_REC_MOVE_BEGIN:
-        /* A restore, remediation or eviction that was cut off is decided anew from what is seen. */
-        if (group_is_handover((enum group_move_kind)record->move_kind)) {
+        /* An interrupted restart, remediation or stop of a stray instance is decided anew. */
+        if (group_move_changes_owner((enum group_move_kind)record->move_kind)) {
             memory->open = (struct group_open_move){record->move_kind, record->move_id,
                                                     record->node, record->value[0] == 1};
         }
@@ -143,7 +149,7 @@ void group_memory_take(
         }
         break;
     case GROUP_REC_GRANT:
-        grant(memory, record, wall_ms);
+        replay_ownership_grant(memory, record, wall_ms);
         break;
     case GROUP_REC_RELEASE:
         memory->released = true;
@@ -156,22 +162,20 @@ void group_memory_take(
         SET_TEXT(memory->paused_why, memory->paused ? record->text : "");
         break;
     case GROUP_REC_DRILL:
-        drill(memory, record, wall_ms);
+        apply_drill_record(memory, record, wall_ms);
         break;
     case GROUP_REC_BELIEF:
-        remember_belief(memory, record);
+        replay_node_stop_state_record(memory, record);
         break;
     case GROUP_REC_NOTE:
-        note(memory, record, wall_ms);
+        replay_journal_note(memory, record, wall_ms);
         break;
     default:
         break;
     }
 }
 
-/* ---- Drills ---------------------------------------------------------------------------------- */
-
-const char *group_drill_name(enum group_drill what)
+const char *group_drill_phase_name(enum group_drill what)
 {
     static const char *const names[] = {
         [GROUP_DRILL_PLANNED] = "planned", [GROUP_DRILL_CANCELLED] = "cancelled",
@@ -182,29 +186,30 @@ const char *group_drill_name(enum group_drill what)
     return names[what];
 }
 
-void drill_note(struct group *g, struct group_effects *fx, const struct group_event *ev)
+void drill_record_event(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     enum group_drill what = ev->u.drill.what;
-    struct group_record *record = effects_record(g, fx, GROUP_REC_DRILL, ev->u.drill.text);
+    struct group_record *record =
+        effects_add_journal_record(g, fx, GROUP_REC_DRILL, ev->u.drill.text);
 
     record->node = ev->u.drill.node;
     memcpy(record->value, ev->u.drill.value, sizeof record->value);
-    FORMAT_TEXT(record->name, "%s", group_drill_name(what));
+    FORMAT_TEXT(record->name, "%s", group_drill_phase_name(what));
     if (what == GROUP_DRILL_DONE || what == GROUP_DRILL_FAILED) {
-        effects_notice(
+        effects_add_notice(
             fx, what == GROUP_DRILL_DONE ? GROUP_NOTICE_DRILLED : GROUP_NOTICE_DRILL_FAILED,
             ev->u.drill.node, "%s", ev->u.drill.text);
     } else if (what == GROUP_DRILL_PLANNED) {
-        effects_notice(
+        effects_add_notice(
             fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "a drill is planned for %s", ev->u.drill.text);
     } else if (what == GROUP_DRILL_CANCELLED) {
-        effects_notice(
+        effects_add_notice(
             fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "the planned drill is cancelled %s",
             ev->u.drill.text);
     }
 }
 
-void group_drill_take(
+void group_apply_drill_record(
     struct group_drills *drills, enum group_drill what, const int64_t value[2], const char *text,
     int64_t wall_ms)
 {
@@ -212,7 +217,7 @@ void group_drill_take(
     drills->open = what == GROUP_DRILL_BEGAN;
     if (what == GROUP_DRILL_PLANNED) {
         drills->at_ms = value[0];
-        text += strcspn(text, " "); /* it begins with the time, for people */
+        text += strcspn(text, " "); /* Skip the human-readable time at the start. */
         SET_TEXT(drills->why, text + (*text == ' '));
     } else if (what == GROUP_DRILL_DONE || what == GROUP_DRILL_FAILED) {
         memcpy(drills->outage_ms, value, sizeof drills->outage_ms);

@@ -1,7 +1,7 @@
-/* A move: the records and notices by which people follow an intent, or a single operation. */
+/* Creates the journal records and notifications that show users the progress of a move. */
 #include "internal.h"
 
-bool group_is_handover(enum group_move_kind kind)
+bool group_move_changes_owner(enum group_move_kind kind)
 {
     return kind == GROUP_MOVE_FAILOVER || kind == GROUP_MOVE_START || move_is_planned(kind);
 }
@@ -13,7 +13,7 @@ bool move_is_planned(enum group_move_kind kind)
 
 void move_init(struct group *g, enum group_move_kind kind, int target, const char *why)
 {
-    bool handover = group_is_handover(kind);
+    bool handover = group_move_changes_owner(kind);
 
     g->move = (struct group_move){.kind = kind,
                                   .id = g->move_id,
@@ -28,23 +28,23 @@ void move_init(struct group *g, enum group_move_kind kind, int target, const cha
     g->move_ended = false;
 }
 
-static struct group_record *record_move(
+static struct group_record *add_move_journal_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text)
 {
-    struct group_record *record = effects_record(g, fx, kind, text);
+    struct group_record *record = effects_add_journal_record(g, fx, kind, text);
 
     record->move_id = g->move.id;
     record->move_kind = (int)g->move.kind;
     record->node = g->move.target;
-    SET_TEXT(record->name, group_move_name(g->move.kind));
+    SET_TEXT(record->name, group_move_kind_name(g->move.kind));
     return record;
 }
 
-static const char *move_title(const struct group *g)
+static const char *get_move_title(const struct group *g)
 {
     return g->move.kind == GROUP_MOVE_REMEDIATION
                ? g->rules.remediation[g->move.remediation].action.name
-               : group_move_name(g->move.kind);
+               : group_move_kind_name(g->move.kind);
 }
 
 void move_begin(
@@ -55,27 +55,27 @@ void move_begin(
 
     g->move_id++;
     move_init(g, kind, target, why);
-    record = record_move(g, fx, GROUP_REC_MOVE_BEGIN, why);
+    record = add_move_journal_record(g, fx, GROUP_REC_MOVE_BEGIN, why);
     record->from = g->move.from;
     record->to = target;
     record->value[0] = g->move.by_operator;
     if (kind == GROUP_MOVE_EVICT || g->shadow) {
         return;
     }
-    if (group_is_handover(kind)) {
-        effects_notice(
+    if (group_move_changes_owner(kind)) {
+        effects_add_notice(
             fx, kind == GROUP_MOVE_FAILBACK ? GROUP_NOTICE_FAILBACK : GROUP_NOTICE_FAILOVER, target,
-            "%s begins: %s → %s: %s", move_title(g), group_node_name(g, g->move.from),
+            "%s begins: %s → %s: %s", get_move_title(g), group_node_name(g, g->move.from),
             group_node_name(g, target), why);
     } else {
-        effects_notice(
-            fx, GROUP_NOTICE_REMEDIATION, target, "%s on %s begins: %s", move_title(g),
+        effects_add_notice(
+            fx, GROUP_NOTICE_REMEDIATION, target, "%s on %s begins: %s", get_move_title(g),
             group_node_name(g, target), why);
     }
 }
 
-/* If the list is full, a new step replaces the last one. */
-int move_show_step(struct group *g, bool is_new)
+/* If the move's step list is full, a new step replaces the last entry. */
+int move_store_current_step(struct group *g, bool is_new)
 {
     struct group_move *move = &g->move;
 
@@ -87,41 +87,42 @@ int move_show_step(struct group *g, bool is_new)
     return move->n_steps - 1;
 }
 
-static void announce_end(
+static void announce_move_end(
     const struct group *g, struct group_effects *fx, bool done, const char *why)
 {
     const struct group_move *move = &g->move;
     const char *target = group_node_name(g, move->target);
 
-    if (!group_is_handover(move->kind)) {
+    if (!group_move_changes_owner(move->kind)) {
         if (move->kind != GROUP_MOVE_EVICT) {
-            effects_notice(
+            effects_add_notice(
                 fx, GROUP_NOTICE_REMEDIATION, move->target, done ? "%s: %s" : "%s failed: %s",
-                done ? target : move_title(g), why);
+                done ? target : get_move_title(g), why);
         }
     } else if (!done) {
-        effects_notice(
+        effects_add_notice(
             fx, move->granted ? GROUP_NOTICE_FAILED : GROUP_NOTICE_CANCELLED, move->target,
-            "%s to %s %s: %s", move_title(g), target, move->granted ? "failed" : "cancelled", why);
+            "%s to %s %s: %s", get_move_title(g), target, move->granted ? "failed" : "cancelled",
+            why);
     } else if (g->node[move->target].managed) {
-        effects_notice(
+        effects_add_notice(
             fx, GROUP_NOTICE_COMPLETED, move->target, "%s to %s done in %lld ms, epoch %lld",
-            move_title(g), target, (long long)(g->now_ms - move->began_ms), (long long)g->epoch);
+            get_move_title(g), target, (long long)(g->now_ms - move->began_ms),
+            (long long)g->epoch);
     } else {
-        effects_notice(
+        effects_add_notice(
             fx, GROUP_NOTICE_LEASE, move->target,
-            "the baton is passed to %s, epoch %lld: its own Baton starts it there", target,
+            "ownership has passed to %s, epoch %lld: its own batond starts the service", target,
             (long long)g->epoch);
     }
 }
-
-/* Takes the target of a handover out of FailingOver or FailingBack. */
-static void leave_state(struct group *g, struct group_effects *fx, bool done, const char *why)
+static void set_target_node_state_after_move(
+    struct group *g, struct group_effects *fx, bool done, const char *why)
 {
     int target = g->move.target;
 
-    if (group_is_handover(g->move.kind) && g->node[target].managed) {
-        node_transit(
+    if (group_move_changes_owner(g->move.kind) && g->node[target].managed) {
+        node_apply_transition(
             g, fx, target,
             done                 ? FSM_COMPLETED
             : g->owner == target ? FSM_FAILED
@@ -139,15 +140,17 @@ void move_end(struct group *g, struct group_effects *fx, bool done, const char *
         return;
     }
     if (g->shadow) {
-        shadow_report(g, fx, why);
-        record_move(g, fx, GROUP_REC_MOVE_END, g->would->text);
+        shadow_report_move(g, fx, why);
+        add_move_journal_record(g, fx, GROUP_REC_MOVE_END, g->would->text);
     } else {
         FORMAT_TEXT(
-            text, "%s done in %lld ms", move_title(g), (long long)(g->now_ms - g->move.began_ms));
+            text, "%s done in %lld ms", get_move_title(g),
+            (long long)(g->now_ms - g->move.began_ms));
         why = done ? text : why;
-        record_move(g, fx, GROUP_REC_MOVE_END, why)->outcome = done ? GROUP_OK : GROUP_FAIL;
-        leave_state(g, fx, done, why);
-        announce_end(g, fx, done, why);
+        add_move_journal_record(g, fx, GROUP_REC_MOVE_END, why)->outcome =
+            done ? GROUP_OK : GROUP_FAIL;
+        set_target_node_state_after_move(g, fx, done, why);
+        announce_move_end(g, fx, done, why);
     }
     g->move.kind = GROUP_MOVE_NONE;
     g->move_ended = true;

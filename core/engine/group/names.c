@@ -1,4 +1,4 @@
-/* Names for logs, JSON and hooks: stable, lower case, one word. */
+/* Converts the group's enums to and from the stable names that logs, JSON and hooks use. */
 #include "internal.h"
 
 #include <string.h>
@@ -6,7 +6,7 @@
 #define NAME(names, value)                                                                         \
     ((unsigned)(value) < sizeof(names) / sizeof((names)[0]) ? (names)[(unsigned)(value)] : "?")
 
-const char *group_move_name(enum group_move_kind kind)
+const char *group_move_kind_name(enum group_move_kind kind)
 {
     static const char *const names[] = {
         [GROUP_MOVE_NONE] = "none",         [GROUP_MOVE_FAILOVER] = "failover",
@@ -18,10 +18,10 @@ const char *group_move_name(enum group_move_kind kind)
     return NAME(names, kind);
 }
 
-enum group_move_kind group_move_named(const char *name)
+enum group_move_kind group_parse_move_kind(const char *name)
 {
     for (int kind = GROUP_MOVE_START; kind > GROUP_MOVE_NONE && name != NULL; kind--) {
-        if (strcmp(group_move_name((enum group_move_kind)kind), name) == 0) {
+        if (strcmp(group_move_kind_name((enum group_move_kind)kind), name) == 0) {
             return (enum group_move_kind)kind;
         }
     }
@@ -31,7 +31,7 @@ enum group_move_kind group_move_named(const char *name)
 const char *group_step_name(enum group_step_kind kind)
 {
     static const char *const names[] = {
-        [GROUP_STEP_ASK] = "ask",
+        [GROUP_STEP_ASK] = "before-move",
         [GROUP_STEP_STOP] = "stop",
         [GROUP_STEP_STATUS] = "status",
         [GROUP_STEP_FENCE] = "fence",
@@ -41,7 +41,7 @@ const char *group_step_name(enum group_step_kind kind)
         [GROUP_STEP_SYNC] = "sync",
         [GROUP_STEP_REMEDIATION] = "remediation",
         [GROUP_STEP_RELEASE] = "release",
-        [GROUP_STEP_POWER] = "is it off",
+        [GROUP_STEP_POWER] = "fence-status",
         [GROUP_STEP_PREPARE] = "prepare",
         [GROUP_STEP_ARM] = "arm the watcher",
     };
@@ -54,7 +54,7 @@ static bool is_resource_step(enum group_step_kind kind)
     return kind == GROUP_STEP_START || kind == GROUP_STEP_STOP || kind == GROUP_STEP_KILL;
 }
 
-const char *group_step_subject(const struct group *group, enum group_step_kind kind, int action)
+const char *group_step_action_name(const struct group *group, enum group_step_kind kind, int action)
 {
     if (is_resource_step(kind)) {
         return group->rules.resource[action].name;
@@ -65,18 +65,21 @@ const char *group_step_subject(const struct group *group, enum group_step_kind k
     return kind == GROUP_STEP_REMEDIATION ? group->rules.remediation[action].action.name : "";
 }
 
-const char *group_step_words(
+const char *group_format_step(
     const struct group *group, enum group_step_kind kind, int action, char *text, size_t size)
 {
-    const char *name = group_step_name(kind), *subject = group_step_subject(group, kind, action);
+    const char *name = group_step_name(kind),
+               *subject = group_step_action_name(group, kind, action);
     size_t len = strlen(name);
 
     if (subject[0] == '\0') {
-        effects_text(text, size, "%s%s", name, kind == GROUP_STEP_SYNC ? " the share" : "");
+        format_truncated_utf8(
+            text, size, "%s%s", name, kind == GROUP_STEP_SYNC ? " the share" : "");
     } else if (strncmp(subject, name, len) == 0 && subject[len] == ' ') {
-        effects_text(text, size, "%s", subject);
+        format_truncated_utf8(text, size, "%s", subject);
     } else {
-        effects_text(text, size, "%s%s %s", name, is_resource_step(kind) ? "" : ":", subject);
+        format_truncated_utf8(
+            text, size, "%s%s %s", name, is_resource_step(kind) ? "" : ":", subject);
     }
     return text;
 }
@@ -108,14 +111,14 @@ const char *group_outcome_name(enum group_outcome outcome)
     return NAME(names, outcome);
 }
 
-const char *group_answer_name(enum group_answer answer)
+const char *group_yes_no_unsure_name(enum group_answer answer)
 {
     static const char *const names[] = {"unsure", "yes", "no"};
 
     return NAME(names, answer);
 }
 
-const char *group_blocked_name(enum group_blocked blocked)
+const char *group_blocked_reason_name(enum group_blocked blocked)
 {
     static const char *const names[] = {
         [GROUP_BLOCKED_NONE] = "none",
@@ -165,13 +168,13 @@ const char *group_notice_name(enum group_notice notice)
     return NAME(names, notice);
 }
 
-const char *group_record_name(enum group_record_kind kind)
+const char *group_record_kind_name(enum group_record_kind kind)
 {
     static const char *const names[] = {
-        [GROUP_REC_TRANSITION] = "transition", [GROUP_REC_MOVE_BEGIN] = "plan-begin",
+        [GROUP_REC_TRANSITION] = "transition", [GROUP_REC_MOVE_BEGIN] = "move-begin",
         [GROUP_REC_STEP_BEGIN] = "step-begin", [GROUP_REC_STEP_END] = "step-end",
         [GROUP_REC_GRANT] = "grant",           [GROUP_REC_RELEASE] = "release",
-        [GROUP_REC_MOVE_END] = "plan-end",     [GROUP_REC_PAUSE] = "pause",
+        [GROUP_REC_MOVE_END] = "move-end",     [GROUP_REC_PAUSE] = "pause",
         [GROUP_REC_RESUME] = "resume",         [GROUP_REC_BLOCKED] = "blocked",
         [GROUP_REC_BELIEF] = "belief",         [GROUP_REC_NOTE] = "note",
         [GROUP_REC_DRILL] = "drill",
@@ -180,10 +183,10 @@ const char *group_record_name(enum group_record_kind kind)
     return NAME(names, kind);
 }
 
-bool group_record_named(const char *name, enum group_record_kind *kind)
+bool group_parse_record_kind(const char *name, enum group_record_kind *kind)
 {
     for (int i = GROUP_REC_TRANSITION; i <= GROUP_REC_DRILL; i++) {
-        if (strcmp(group_record_name((enum group_record_kind)i), name) == 0) {
+        if (strcmp(group_record_kind_name((enum group_record_kind)i), name) == 0) {
             *kind = (enum group_record_kind)i;
             return true;
         }

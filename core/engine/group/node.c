@@ -1,20 +1,20 @@
-/* One node: its transitions, what is seen of it, what is thought of it. */
+/* Tracks the probe results, the health and the state transitions of one node. */
 #include "internal.h"
 
 #include <string.h>
 
-#define RECOVERY_MS 120000 /* after a requirement has failed on all nodes */
+#define RECOVERY_MS 120000 /* no stop this long after a prerequisite failed on all nodes */
 
-/* What C itself knows. Facts that depend on the occasion (IDLE, OWNER_GONE,
- * FORCED, …) are the caller's. */
-unsigned node_facts(const struct group *g, int node)
+/* Returns the state machine's conditions that follow from the group's state. The caller adds those
+ * that depend on the event, such as FSM_IDLE, FSM_OWNER_GONE and FSM_FORCED. */
+unsigned node_get_transition_conditions(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
     unsigned facts = 0;
 
     facts |= g->owner == node ? FSM_OWNS_GROUP : 0;
-    facts |= group_is_clear(n) ? FSM_CLEAR : 0;
-    facts |= node_is_up(g, node) ? FSM_VERIFIED : 0;
+    facts |= group_is_confirmed_stopped(n) ? FSM_CLEAR : 0;
+    facts |= node_runs_all_resources(g, node) ? FSM_VERIFIED : 0;
     if (g->owner != GROUP_NOBODY && g->owner != node) {
         facts |= n->priority < g->node[g->owner].priority ? FSM_PREFERRED : 0;
         facts |= g->node[g->owner].running != GROUP_UNSURE ? FSM_REACHABLE : 0;
@@ -22,8 +22,8 @@ unsigned node_facts(const struct group *g, int node)
     return facts;
 }
 
-/* The only place where a node's state changes. Without such an edge the state stays. */
-void node_transit(
+/* Applies `event` to the node's state machine. Does nothing if no transition matches. */
+void node_apply_transition(
     struct group *g, struct group_effects *fx, int node, enum fsm_event event, unsigned more_facts,
     const char *why)
 {
@@ -32,13 +32,15 @@ void node_transit(
     const struct fsm_row *row = NULL;
     struct group_record *record;
 
-    if (fsm_step(from, event, node_facts(g, node) | more_facts, &row, NULL) != BATON_OK) {
+    if (fsm_find_transition(
+            from, event, node_get_transition_conditions(g, node) | more_facts, &row, NULL) !=
+        BATON_OK) {
         return;
     }
     n->state = row->to;
     n->state_since_ms = g->now_ms;
     SET_TEXT(n->state_why, why);
-    record = effects_record(g, fx, GROUP_REC_TRANSITION, why);
+    record = effects_add_journal_record(g, fx, GROUP_REC_TRANSITION, why);
     record->node = node;
     record->from = (int)from;
     record->to = (int)row->to;
@@ -46,24 +48,23 @@ void node_transit(
     SET_TEXT(record->name, fsm_event_name(event));
 }
 
-bool group_probe_rests(const struct group *group, int node, int probe)
+bool group_is_probe_inactive(const struct group *group, int node, int probe)
 {
     enum group_probe_on on = group->rules.probe[probe].on;
 
     return on != GROUP_ON_ALL && (group->owner == node) == (on == GROUP_ON_OTHERS);
 }
 
-static void begin_anew(struct group *g, int node, int probe)
+static void reset_probe(struct group *g, int node, int probe)
 {
     struct group_health *health = &g->node[node].health[probe];
 
     memset(health, 0, sizeof *health);
     health->since_ms = g->now_ms;
-    health->resting = group_probe_rests(g, node, probe);
+    health->resting = group_is_probe_inactive(g, node, probe);
 }
 
-/* Probes that depend on the node's role begin anew. */
-static void change_role(struct group *g, int node)
+static void reset_role_dependent_probes(struct group *g, int node)
 {
     if (node == GROUP_NOBODY || !g->node[node].managed) {
         return;
@@ -71,85 +72,85 @@ static void change_role(struct group *g, int node)
     g->node[node].proven = g->node[node].abandoned = false;
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (g->rules.probe[i].on != GROUP_ON_ALL) {
-            begin_anew(g, node, i);
+            reset_probe(g, node, i);
         }
     }
 }
 
-void node_change_roles(struct group *g, struct group_effects *fx, int from, const char *why)
+void node_update_after_owner_change(
+    struct group *g, struct group_effects *fx, int from, const char *why)
 {
-    change_role(g, from);
-    change_role(g, g->owner);
+    reset_role_dependent_probes(g, from);
+    reset_role_dependent_probes(g, g->owner);
     g->move.granted =
         g->move.granted || (g->intent.kind != GROUP_MOVE_NONE && g->owner == g->intent.target);
-    alert_moved(g);
+    alert_reset_request_on_new_owner(g);
     if (from != GROUP_NOBODY && g->node[from].managed) {
-        node_transit(g, fx, from, group_is_clear(&g->node[from]) ? FSM_RELEASED : FSM_LOST, 0, why);
-        node_judge(g, from);
+        node_apply_transition(
+            g, fx, from, group_is_confirmed_stopped(&g->node[from]) ? FSM_RELEASED : FSM_LOST, 0,
+            why);
+        node_update_health(g, from);
     }
 }
 
-/* It is taken as the owner as it is. */
-void node_adopted(struct group *g, struct group_effects *fx, int node, const char *why)
+void node_adopt_as_owner(struct group *g, struct group_effects *fx, int node, const char *why)
 {
     struct group_node *n = &g->node[node];
 
-    node_judge(g, node);
+    node_update_health(g, node);
     if (n->state == FSM_STANDBY) {
-        node_transit(g, fx, node, FSM_FORGOTTEN, FSM_IDLE, why);
+        node_apply_transition(g, fx, node, FSM_FORGOTTEN, FSM_IDLE, why);
     }
-    node_transit(g, fx, node, FSM_ADOPTED, 0, why);
-    effects_notice(
+    node_apply_transition(g, fx, node, FSM_ADOPTED, 0, why);
+    effects_add_notice(
         fx, GROUP_NOTICE_ADOPTED, node, "%s owns the group with epoch %lld: %s", n->name,
         (long long)g->epoch, why);
 }
 
-static bool ask_anew(struct group *g, int node, int probe)
+static bool reset_probe_if_failed(struct group *g, int node, int probe)
 {
     const struct group_health *health = &g->node[node].health[probe];
 
     if (health->status != GROUP_FAIL && health->last != GROUP_FAIL) {
         return false;
     }
-    begin_anew(g, node, probe);
+    reset_probe(g, node, probe);
     return true;
 }
 
-/* What has failed is asked anew: until it has failed often enough again it is not known. */
-void node_forget_failures(struct group *g, int node)
+void node_reset_failed_probes(struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
-        ask_anew(g, node, i);
+        reset_probe_if_failed(g, node, i);
     }
 }
 
-/* All that was seen of it is old: what can be asked is asked anew. */
-void node_ask_anew(struct group *g, int node)
+/* Resets all probes of the node, except those that an external monitoring system reports. */
+void node_reset_probes(struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
         if (!g->rules.probe[i].external) {
-            begin_anew(g, node, i);
+            reset_probe(g, node, i);
         }
     }
 }
 
-/* It is asked anew, and not judged until then. */
-void node_forget(struct group *g, struct group_effects *fx, int node, const char *why)
+/* Discards the node's probe results and health verdict, and requests a new status check. */
+void node_reset_health(struct group *g, struct group_effects *fx, int node, const char *why)
 {
     struct group_node *n = &g->node[node];
 
-    node_ask_anew(g, node);
+    node_reset_probes(g, node);
     n->verdict = GROUP_UNSURE;
     SET_TEXT(n->verdict_why, why);
-    node_judge(g, node);
-    effects_look(fx, node);
+    node_update_health(g, node);
+    effects_add_status_check(fx, node);
 }
 
-/* The start is over. Probes of what the owner serves have been made since the grant: those that
- * failed said no more than "not started yet", and so did a verdict that rests on them. `all`: it
- * was the owner before, and any probe may have failed for that. What had failed by `health_ms`,
- * when it was healthy all the same, is what a standby need not have; what fails since is news. */
-void node_forget_starting(struct group *g, int node, bool all, int64_t health_ms)
+/* After a start, discards probe failures that only mean "not started yet", and a verdict based on
+ * them. This covers owner-only probes, and probes that had failed by `health_ms` while the node was
+ * a healthy standby. `all` selects every probe, for a restart on the same owner. */
+void node_reset_probes_failed_at_start(struct group *g, int node, bool all, int64_t health_ms)
 {
     struct group_node *n = &g->node[node];
     bool any = false;
@@ -159,18 +160,18 @@ void node_forget_starting(struct group *g, int node, bool all, int64_t health_ms
         bool tolerated = health->status == GROUP_FAIL && health->since_ms <= health_ms;
 
         if (all || tolerated || g->rules.probe[i].on == GROUP_ON_OWNER) {
-            any |= ask_anew(g, node, i);
+            any |= reset_probe_if_failed(g, node, i);
         }
     }
     if (any && n->verdict == GROUP_NO) {
         n->verdict = GROUP_UNSURE;
         SET_TEXT(n->verdict_why, "just started");
-        node_judge(g, node);
+        node_update_health(g, node);
     }
 }
 
-/* Who answers anything is there, though its heartbeats are missed. */
-static void note_life(
+/* Tracks whether the node answers other probes, and so is up, while it misses heartbeats. */
+static void track_replies_while_heartbeat_lost(
     struct group_node *n, const struct group_probe_rules *rules, enum group_outcome seen)
 {
     if (rules->heartbeat) {
@@ -181,9 +182,9 @@ static void note_life(
     }
 }
 
-/* A heartbeat that was never heard says nothing: a firewall may drop it. Nor does one that is
- * missed by a node that answers. */
-static enum group_outcome outcome_of_health(
+/* Returns the outcome to count for a probe result. A missed heartbeat counts as unknown if none has
+ * ever succeeded (a firewall may drop pings), or if the node answers other probes. */
+static enum group_outcome excuse_missed_heartbeat(
     const struct group_node *n, const struct group_probe_rules *rules, const struct group_health *h,
     enum group_outcome seen)
 {
@@ -192,7 +193,7 @@ static enum group_outcome outcome_of_health(
     return is_missed && (h->status == GROUP_UNKNOWN || n->answered) ? GROUP_UNKNOWN : seen;
 }
 
-void group_heard(struct group *group, int node, int64_t at_ms)
+void group_record_node_response(struct group *group, int node, int64_t at_ms)
 {
     struct group_node *n = &group->node[node];
 
@@ -201,8 +202,8 @@ void group_heard(struct group *group, int node, int64_t at_ms)
     }
 }
 
-/* Has the probe failed on the active node and on another one, and does it pass on none? */
-static bool fails_everywhere(const struct group *g, int probe)
+/* Returns true if the probe fails on the active node and on another node, and passes on none. */
+static bool is_probe_failing_everywhere(const struct group *g, int probe)
 {
     int failed = 0;
 
@@ -217,7 +218,8 @@ static bool fails_everywhere(const struct group *g, int probe)
     return failed > 1;
 }
 
-void node_observed(struct group *g, struct group_effects *fx, const struct group_event *ev)
+void node_apply_probe_result(
+    struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     const struct group_probe_rules *rules = &g->rules.probe[ev->u.observed.probe];
     struct group_node *n = &g->node[ev->u.observed.node];
@@ -225,14 +227,14 @@ void node_observed(struct group *g, struct group_effects *fx, const struct group
     enum group_outcome outcome;
     int needed;
 
-    note_life(n, rules, ev->u.observed.outcome);
+    track_replies_while_heartbeat_lost(n, rules, ev->u.observed.outcome);
     if ((rules->heartbeat || rules->answers) && ev->u.observed.outcome == GROUP_OK) {
         n->heard_ms = g->now_ms;
     }
-    outcome = outcome_of_health(n, rules, h, ev->u.observed.outcome);
+    outcome = excuse_missed_heartbeat(n, rules, h, ev->u.observed.outcome);
     h->run = h->seen_ms > 0 && h->last == outcome ? h->run + 1 : 1;
-    if (outcome == GROUP_FAIL && rules->patience_ms > 0 && h->run < rules->fall &&
-        ev->u.observed.latency_us >= rules->patience_ms * 1000) {
+    if (outcome == GROUP_FAIL && rules->response_timeout_ms > 0 && h->run < rules->fall &&
+        ev->u.observed.latency_us >= rules->response_timeout_ms * 1000) {
         h->run = rules->fall;
     }
     h->last = outcome;
@@ -240,7 +242,8 @@ void node_observed(struct group *g, struct group_effects *fx, const struct group
     h->latency_us = ev->u.observed.latency_us;
     h->value = ev->u.observed.value;
     SET_TEXT(h->detail, ev->u.observed.detail);
-    if (rules->needed && !g->rules.stateless && fails_everywhere(g, ev->u.observed.probe)) {
+    if (rules->needed && !g->rules.stateless &&
+        is_probe_failing_everywhere(g, ev->u.observed.probe)) {
         g->recovery_ms = g->now_ms + RECOVERY_MS;
     }
     needed = h->last == GROUP_OK ? rules->rise : rules->fall;
@@ -248,22 +251,22 @@ void node_observed(struct group *g, struct group_effects *fx, const struct group
         h->status = h->last;
         h->since_ms = g->now_ms;
         if (rules->own && h->status == GROUP_FAIL && ev->u.observed.node == g->owner) {
-            effects_look(fx, g->owner);
+            effects_add_status_check(fx, g->owner);
         }
     }
 }
 
-/* Others go first from now on, until it has served for a minute. */
-void node_start_failed(struct group *g, int node)
+/* Counts a failed start. Other nodes are preferred until this node has served for a minute. */
+void node_count_failed_start(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
 
     n->start_fails++;
-    n->start_rest_ms = g->now_ms + group_start_rest_ms(n->start_fails);
+    n->start_backoff_ms = g->now_ms + group_start_backoff_ms(n->start_fails);
 }
 
-/* The restarts of systemd or Windows in a crash loop count as Baton's own. */
-void node_use_up_restarts(struct group *g, int node)
+/* Marks Baton's restart attempts as used up, because the service is in a crash loop. */
+void node_exhaust_restart_attempts(struct group *g, int node)
 {
     for (int i = 0; i < g->rules.n_remediations; i++) {
         if (g->rules.remediation[i].restarts) {
@@ -271,30 +274,30 @@ void node_use_up_restarts(struct group *g, int node)
             g->node[node].remediation_first_ms[i] = g->now_ms;
         }
     }
-    node_start_failed(g, node);
+    node_count_failed_start(g, node);
 }
 
-/* The last status shows all resources as up. */
-bool node_is_up(const struct group *g, int node)
+/* Returns true if the last status check shows all resources of the node as running. */
+bool node_runs_all_resources(const struct group *g, int node)
 {
     return g->node[node].running == GROUP_YES && g->node[node].whole;
 }
 
-/* Clients get an answer from the node, as far as Baton can see. */
-bool node_is_well(const struct group *g, int node)
+/* Returns true if all resources run on the node, and none of the service's own probes fails. */
+bool node_is_serving_clients(const struct group *g, int node)
 {
-    return node_is_up(g, node) && facts_own(g, node) != GROUP_NO;
+    return node_runs_all_resources(g, node) && facts_service_probe_status(g, node) != GROUP_NO;
 }
 
-/* It can't be seen since then; and why. */
-int64_t node_unseen_ms(const struct group *g, int node)
+/* Returns the time since which the node's status is unchanged, as when it became unreachable. */
+int64_t node_unreachable_since_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
     return n->running_seen_ms > 0 ? n->status_since_ms : g->born_ms;
 }
 
-const char *node_unseen_why(const struct group *g, int node)
+const char *node_why_stop_is_unconfirmed(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
@@ -304,24 +307,25 @@ const char *node_unseen_why(const struct group *g, int node)
     return n->status_why[0] != '\0' ? n->status_why : "no answer yet";
 }
 
-/* The node has answered a status check, at some time after `requested_ms`: the check may have gone
- * on waiting for a later request. A minute of service forgives its failed starts. */
-void node_answered(struct group *g, int node, int64_t requested_ms)
+/* Handles a response to a status check. The node responded at some time after `requested_ms`. A
+ * minute of healthy service resets the node's count of failed starts. */
+void node_clear_failures_if_responding(struct group *g, int node, int64_t requested_ms)
 {
     struct group_node *n = &g->node[node];
 
     if (n->running == GROUP_UNSURE) {
         return;
     }
-    group_heard(g, node, requested_ms);
-    if (facts_silent(g, node)) {
+    group_record_node_response(g, node, requested_ms);
+    if (facts_is_node_unresponsive(g, node)) {
         return;
     }
-    if (n->abandoned && node_is_up(g, node)) {
-        node_forget_failures(g, node); /* The probes have only failed to reach it. */
+    if (n->abandoned && node_runs_all_resources(g, node)) {
+        /* The probes failed only because the node was unreachable. */
+        node_reset_failed_probes(g, node);
     }
     n->abandoned = false;
-    if (g->owner == node && node_is_well(g, node) &&
+    if (g->owner == node && node_is_serving_clients(g, node) &&
         g->now_ms - n->status_since_ms >= GROUP_KEEP_MS) {
         n->proven = true;
         n->given_up = false;
@@ -329,10 +333,10 @@ void node_answered(struct group *g, int node, int64_t requested_ms)
     }
 }
 
-/* A probe of it has failed, and not often enough yet to count, or only now. What that means
- * is the policy's business in a moment: it restarts in place or moves, as it was told to. One
- * that has to fail a hundred times says nothing in a moment, so it has so long and no longer. */
-bool node_about_to_fail(const struct group *g, int node)
+/* Returns true if a probe is failing but has not reached its threshold, or has only just reached
+ * it. The policy will soon restart or move the service. The wait is limited to GROUP_LEAVE_MS,
+ * because a threshold can be very high. */
+bool node_has_probe_starting_to_fail(const struct group *g, int node)
 {
     if (g->now_ms - g->node[node].status_since_ms >= GROUP_LEAVE_MS) {
         return false;
@@ -348,24 +352,25 @@ bool node_about_to_fail(const struct group *g, int node)
     return false;
 }
 
-/* Is a resource of the active node down, for long enough to count? */
-static bool is_down(const struct group *g, int node)
+/* Returns true if a resource of the active node has been down for long enough to count. */
+static bool is_service_down(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
 
     return g->phase == GROUP_RUNNING && n->running != GROUP_UNSURE && !n->whole &&
-           !intent_involves(g, node) &&
+           !intent_move_involves_node(g, node) &&
            (n->failing_ms == 0 ||
-            (n->status_run >= g->rules.status_fall && !node_about_to_fail(g, node)));
+            (n->status_run >= g->rules.status_fall && !node_has_probe_starting_to_fail(g, node)));
 }
 
-/* The policy judges probes; that an owner must serve is C's own rule. */
-void node_judge(struct group *g, int node)
+/* Computes the node's health from the policy's verdict. The engine adds two rules: an owner that
+ * does not serve is unhealthy, and so is a node that is barred from becoming the owner. */
+void node_update_health(struct group *g, int node)
 {
     struct group_node *n = &g->node[node];
     enum group_answer healthy = n->verdict;
     const char *barred = n->maintenance[0] != '\0' ? n->maintenance
-                         : n->stranger             ? fencing_token_stranger
+                         : n->stranger             ? fencing_token_missing_text
                                                    : n->barred;
     char why[GROUP_TEXT_MAX];
 
@@ -373,9 +378,9 @@ void node_judge(struct group *g, int node)
         return;
     }
     SET_TEXT(why, n->verdict_why);
-    if (g->owner == node && healthy != GROUP_NO && is_down(g, node)) {
+    if (g->owner == node && healthy != GROUP_NO && is_service_down(g, node)) {
         healthy = GROUP_NO;
-        FORMAT_TEXT(why, "it owns the group but does not serve: %s", n->status_why);
+        FORMAT_TEXT(why, "the node owns the group but does not serve: %s", n->status_why);
     } else if (g->owner != node && barred != NULL) {
         healthy = GROUP_NO;
         SET_TEXT(why, barred);
@@ -387,43 +392,45 @@ void node_judge(struct group *g, int node)
     SET_TEXT(n->health_why, why);
 }
 
-static void follow_owner(struct group *g, struct group_effects *fx, int node)
+static void update_owner_state(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
     if (n->state == FSM_UNKNOWN) {
-        node_adopted(
-            g, fx, node, node_is_up(g, node) ? "it serves, as recorded" : "the record names it");
+        node_adopt_as_owner(
+            g, fx, node,
+            node_runs_all_resources(g, node) ? "the node serves, and is the recorded owner"
+                                             : "the journal names the node as the owner");
     }
     if (n->state == FSM_ACTIVE && n->healthy == GROUP_NO) {
-        node_transit(g, fx, node, FSM_UNHEALTHY, 0, n->health_why);
+        node_apply_transition(g, fx, node, FSM_UNHEALTHY, 0, n->health_why);
     } else if (
-        n->state == FSM_DEGRADED && n->healthy == GROUP_YES && node_is_up(g, node) &&
-        !operation_is_on(g, node)) {
-        node_transit(g, fx, node, FSM_RECOVERED, 0, n->health_why);
+        n->state == FSM_DEGRADED && n->healthy == GROUP_YES && node_runs_all_resources(g, node) &&
+        !operation_is_on_node(g, node)) {
+        node_apply_transition(g, fx, node, FSM_RECOVERED, 0, n->health_why);
     }
 }
 
-static void follow_other(struct group *g, struct group_effects *fx, int node)
+static void update_standby_state(struct group *g, struct group_effects *fx, int node)
 {
     struct group_node *n = &g->node[node];
 
     if (n->state != FSM_STANDBY && n->healthy == GROUP_YES && n->running == GROUP_NO) {
-        node_transit(g, fx, node, FSM_HEALTHY, 0, n->health_why);
+        node_apply_transition(g, fx, node, FSM_HEALTHY, 0, n->health_why);
     } else if (n->state != FSM_DEGRADED && n->healthy == GROUP_NO) {
-        node_transit(g, fx, node, FSM_UNHEALTHY, 0, n->health_why);
+        node_apply_transition(g, fx, node, FSM_UNHEALTHY, 0, n->health_why);
     }
 }
 
-/* Lets the state follow the health. A move has its own edges for the node that owns the group. */
-void node_follow(struct group *g, struct group_effects *fx, int node)
+/* Updates the node's state from its health. During a move, the move sets the owner's state. */
+void node_update_state(struct group *g, struct group_effects *fx, int node)
 {
     if (!g->node[node].managed || g->phase != GROUP_RUNNING) {
         return;
     }
     if (g->owner != node) {
-        follow_other(g, fx, node);
-    } else if (!intent_involves(g, node)) {
-        follow_owner(g, fx, node);
+        update_standby_state(g, fx, node);
+    } else if (!intent_move_involves_node(g, node)) {
+        update_owner_state(g, fx, node);
     }
 }

@@ -1,34 +1,32 @@
-/* An operation: the steps that one row of the decision table orders on one node.
+/* Builds and runs an operation: the steps that execute one row of the decision table on one node.
  *
  *   stop     [ask] [prepare] (stop [kill])... status [sync]
- *   start    [arm] [grant] (stop [kill])... start...    the stops go back to the first broken one
+ *   start    [arm] [grant] (stop [kill])... start...    stops go back to the first broken resource
  *   repair   [arm] status, then as start; or the policy's action
  *   fence    power... (status of the next node, fence)...
  *   drill    ask, status of the next node, fence [status]
  *   adopt    grant
  *   release  release
  *
- * An operation that fails undoes nothing: the table is asked again. */
+ * A failed operation is not rolled back; the decision table is consulted again. */
 #include "internal.h"
 
 #include <assert.h>
 
-bool operation_is(const struct group *g, enum decision_operation order)
+bool operation_has_kind(const struct group *g, enum decision_operation operation)
 {
-    return g->operation.row != NULL && g->operation.row->order == order;
+    return g->operation.row != NULL && g->operation.row->operation == operation;
 }
 
-bool operation_is_on(const struct group *g, int node)
+bool operation_is_on_node(const struct group *g, int node)
 {
     return g->operation.row != NULL && g->operation.node == node;
 }
 
-bool operation_gives_way(const struct group *g)
+bool operation_is_preemptible(const struct group *g)
 {
     return g->operation.row == NULL || g->operation.row->needs == DECISION_UPKEEP;
 }
-
-/* ---- The steps ---- */
 
 static void add_step(struct group_operation *op, enum group_step_kind kind, int node, int action)
 {
@@ -38,8 +36,8 @@ static void add_step(struct group_operation *op, enum group_step_kind kind, int 
     op->list[op->count++].action = (uint8_t)action;
 }
 
-/* Adds the stops from the last resource back to `first`. */
-static void add_stops(struct group *g, int first)
+/* Adds stop and kill steps for the resources, from the last one back to index `first`. */
+static void add_stop_steps(struct group *g, int first)
 {
     struct group_operation *op = &g->operation;
 
@@ -55,28 +53,28 @@ static void add_stops(struct group *g, int first)
     }
 }
 
-static enum group_resource_state state_of(const struct group *g, int resource)
+static enum group_resource_state get_resource_state(const struct group *g, int resource)
 {
     return g->node[g->operation.node].resource[resource].status.state;
 }
 
-/* Can the resource be started while those after it run? */
-static bool is_independent(const struct group *g, int resource)
+/* Returns true if the resource can be started while later resources in the list are running. */
+static bool can_start_independently(const struct group *g, int resource)
 {
     return g->rules.resource[resource].address || !g->rules.resource[resource].exclusive;
 }
 
-/* The first resource that has to be stopped before the list is started; n_resources if none. */
-static int find_broken(const struct group *g)
+/* Returns the first resource that must be stopped before a start, or n_resources if none. */
+static int find_first_broken_resource(const struct group *g)
 {
     int none = g->rules.n_resources, gap = none;
 
     for (int i = 0; i < none; i++) {
-        enum group_resource_state state = state_of(g, i);
+        enum group_resource_state state = get_resource_state(g, i);
 
         if (state == GROUP_RESOURCE_STOPPED) {
-            gap = gap == none && !is_independent(g, i) ? i : gap;
-        } else if (gap != none && !is_independent(g, i)) {
+            gap = gap == none && !can_start_independently(g, i) ? i : gap;
+        } else if (gap != none && !can_start_independently(g, i)) {
             return gap;
         } else if (state == GROUP_RESOURCE_FAILED || state == GROUP_RESOURCE_STOPPING) {
             return i;
@@ -85,59 +83,63 @@ static int find_broken(const struct group *g)
     return none;
 }
 
-/* After a failed stop the list is only started again. */
-static void add_starts(struct group *g)
+/* Adds the steps that start all missing resources. After a failed stop, no stops are added. */
+static void add_start_steps(struct group *g)
 {
     struct group_operation *op = &g->operation;
     bool runs = g->node[op->node].running == GROUP_YES;
-    int broken = runs && !facts_stuck(g, op->node) ? find_broken(g) : g->rules.n_resources;
+    int broken = runs && !facts_is_in_failed_stop_backoff(g, op->node)
+                     ? find_first_broken_resource(g)
+                     : g->rules.n_resources;
 
-    add_stops(g, broken);
+    add_stop_steps(g, broken);
     for (int i = 0; i < g->rules.n_resources; i++) {
-        if (!runs || i >= broken || state_of(g, i) != GROUP_RESOURCE_RUNNING) {
+        if (!runs || i >= broken || get_resource_state(g, i) != GROUP_RESOURCE_RUNNING) {
             add_step(op, GROUP_STEP_START, op->node, i);
         }
     }
 }
 
-/* A lost address is put back first, without a restart: it may be why a probe fails. */
-static void add_repair(struct group *g)
+/* Adds the steps of a repair. If only addresses are missing, they are restored without a restart,
+ * because a lost address may be the reason why a probe fails. */
+static void add_repair_steps(struct group *g)
 {
     struct group_operation *op = &g->operation;
     int count = op->count;
     bool only_addresses = true;
 
     for (int i = 0; i < g->rules.n_resources; i++) {
-        if (state_of(g, i) == GROUP_RESOURCE_STOPPED) {
-            only_addresses = only_addresses && is_independent(g, i);
+        if (get_resource_state(g, i) == GROUP_RESOURCE_STOPPED) {
+            only_addresses = only_addresses && can_start_independently(g, i);
             add_step(op, GROUP_STEP_START, op->node, i);
         }
     }
     if (op->count == count || !only_addresses) {
         op->count = count;
-        add_starts(g);
+        add_start_steps(g);
     }
 }
 
-static void add_stop_list(struct group *g, bool serves)
+static void add_full_stop_steps(struct group *g, bool serves)
 {
     struct group_operation *op = &g->operation;
     int target = g->intent.target;
 
     if (g->intent.kind != GROUP_MOVE_NONE && op->node == g->owner && op->node != target) {
-        if (intent_is_planned(g) && serves) {
+        if (intent_is_planned_move(g) && serves) {
             add_step(op, GROUP_STEP_ASK, target, 0);
         }
-        if (!g->node[target].managed && (intent_is_planned(g) || serves)) {
+        if (!g->node[target].managed && (intent_is_planned_move(g) || serves)) {
             add_step(op, GROUP_STEP_PREPARE, target, 0);
         }
     }
-    add_stops(g, 0);
+    add_stop_steps(g, 0);
     add_step(op, GROUP_STEP_STATUS, op->node, 0);
 }
 
-/* No node is fenced in favour of one that does not answer. */
-static void add_fences(struct group *g, int next)
+/* Adds the fence steps. A status check of the successor `next` precedes each fence method, so that
+ * no node is fenced in favour of an unreachable one. */
+static void add_fence_steps(struct group *g, int next)
 {
     struct group_operation *op = &g->operation;
 
@@ -160,12 +162,12 @@ static void add_fences(struct group *g, int next)
     }
 }
 
-static bool is_drill(const struct group *g)
+static bool is_fence_drill(const struct group *g)
 {
     return g->operation.row != NULL && g->operation.row->needs == DECISION_DRILL;
 }
 
-static void load_step(struct group_operation *op)
+static void load_current_step(struct group_operation *op)
 {
     op->step = (struct group_step_state){.kind = op->list[op->cursor].kind,
                                          .node = op->list[op->cursor].node,
@@ -185,21 +187,21 @@ void operation_begin(
                                    .began_ms = g->now_ms,
                                    .kill_after_ms = g->kill_after_ms};
     if (g->rules.self_fence > 0 && !g->shadow &&
-        (row->order == DECISION_START ||
-         (row->order == DECISION_REPAIR && node == g->owner &&
+        (row->operation == DECISION_START ||
+         (row->operation == DECISION_REPAIR && node == g->owner &&
           !g->rules.remediation[g->repair.remediation].requirement))) {
         add_step(op, GROUP_STEP_ARM, node, 0);
     }
-    switch (row->order) {
+    switch (row->operation) {
     case DECISION_STOP:
-        add_stop_list(g, (facts->set & DECISION_SERVES) != 0);
+        add_full_stop_steps(g, (facts->set & DECISION_SERVES) != 0);
         break;
     case DECISION_START:
         if (node != g->owner) {
             add_step(op, GROUP_STEP_GRANT, node, 0);
         }
         if (g->node[node].managed) {
-            add_starts(g);
+            add_start_steps(g);
         }
         break;
     case DECISION_REPAIR:
@@ -211,44 +213,44 @@ void operation_begin(
             node, g->repair.remediation);
         break;
     case DECISION_FENCE:
-        add_fences(g, facts->server[DECISION_NEXT]);
+        add_fence_steps(g, facts->server[DECISION_NEXT]);
         break;
     default:
-        assert(decision_acts(row));
-        add_step(op, row->order == DECISION_ADOPT ? GROUP_STEP_GRANT : GROUP_STEP_RELEASE, node, 0);
+        assert(decision_begins_operation(row));
+        add_step(
+            op, row->operation == DECISION_ADOPT ? GROUP_STEP_GRANT : GROUP_STEP_RELEASE, node, 0);
     }
     assert(op->count > 0);
-    load_step(op);
+    load_current_step(op);
 }
 
-/* ---- The end ---- */
-
-/* What Baton has stopped or failed to start counts at once. The policy decides after a repair, and
- * if a resource has died while a later one was starting. */
+/* Ends the operation. A service that Baton stopped or failed to start counts as down at once. The
+ * policy gets a grace period after a repair, or if a resource died while a later one started. */
 static void end_operation(struct group *g, struct group_effects *fx, bool done, const char *why)
 {
     struct group_operation *op = &g->operation;
     struct group_node *n = &g->node[op->node];
-    bool started = operation_is(g, DECISION_REPAIR) || (done && op->step.kind == GROUP_STEP_START);
+    bool started =
+        operation_has_kind(g, DECISION_REPAIR) || (done && op->step.kind == GROUP_STEP_START);
 
-    if (!operation_gives_way(g) && !g->shadow) {
+    if (!operation_is_preemptible(g) && !g->shadow) {
         n->failing_ms = started && !n->whole ? g->now_ms : 0;
     }
     op->row = NULL;
     if (g->intent.kind == GROUP_MOVE_NONE) {
         move_end(g, fx, done, why);
     }
-    if (n->managed && !group_is_clear(n)) {
-        effects_look(fx, op->node);
+    if (n->managed && !group_is_confirmed_stopped(n)) {
+        effects_add_status_check(fx, op->node);
     }
-    node_judge(g, op->node);
+    node_update_health(g, op->node);
 }
 
-/* The intent can't be fulfilled either. */
+/* Ends the operation as failed, together with the move request that caused it. */
 static void fail_operation(struct group *g, struct group_effects *fx, const char *why)
 {
     end_operation(g, fx, false, why);
-    intent_end(g, fx, false, why);
+    intent_end_move(g, fx, false, why);
 }
 
 void operation_interrupt(struct group *g, struct group_effects *fx, const char *why)
@@ -262,10 +264,10 @@ void operation_interrupt(struct group *g, struct group_effects *fx, const char *
 void operation_abort(struct group *g, struct group_effects *fx, const char *why)
 {
     operation_interrupt(g, fx, why);
-    intent_end(g, fx, false, why);
+    intent_end_move(g, fx, false, why);
 }
 
-static void fail_stop(struct group *g, struct group_effects *fx, const char *why)
+static void end_failed_stop(struct group *g, struct group_effects *fx, const char *why)
 {
     struct group_node *n = &g->node[g->operation.node];
 
@@ -275,8 +277,9 @@ static void fail_stop(struct group *g, struct group_effects *fx, const char *why
     end_operation(g, fx, false, why);
 }
 
-/* One lost answer is not a failed stop, which would get the node fenced. */
-static void end_unanswered_stop(struct group *g, struct group_effects *fx, const char *why)
+/* Ends an unanswered service stop. Only a second one counts as failed, which allows a fence. */
+static void end_stop_operation_without_reply(
+    struct group *g, struct group_effects *fx, const char *why)
 {
     const struct group_operation *op = &g->operation;
     struct group_node *n = &g->node[op->node];
@@ -284,58 +287,56 @@ static void end_unanswered_stop(struct group *g, struct group_effects *fx, const
         n->stop_unanswered_ms != 0 && op->began_ms - n->stop_unanswered_ms < GROUP_STOP_AGAIN_MS;
 
     n->stop_unanswered_ms = g->now_ms;
-    belief_drop_status(g, op->node, op->step.detail);
+    belief_invalidate_node_status(g, op->node, op->step.detail);
     if (again) {
-        fail_stop(g, fx, why);
+        end_failed_stop(g, fx, why);
     } else {
         end_operation(g, fx, false, why);
     }
 }
 
-static void fail_fence(struct group *g, struct group_effects *fx, const char *why)
+static void end_failed_fence(struct group *g, struct group_effects *fx, const char *why)
 {
     if (g->fence_fails++ == 0 && !g->shadow) {
-        effects_notice(fx, GROUP_NOTICE_BLOCKED, g->operation.node, "no fence worked: %s", why);
+        effects_add_notice(fx, GROUP_NOTICE_BLOCKED, g->operation.node, "no fence worked: %s", why);
     }
-    g->fence_ms =
-        g->now_ms + blocked_backoff_ms(GROUP_STOP_AGAIN_MS, 2, g->fence_fails, GROUP_AGAIN_MAX_MS);
+    g->fence_ms = g->now_ms + compute_exponential_backoff_ms(
+                                  GROUP_STOP_AGAIN_MS, 2, g->fence_fails, GROUP_AGAIN_MAX_MS);
     end_operation(g, fx, false, why);
 }
 
-/* The list has no more steps. `last` describes the end of the last one. */
+/* Ends an operation that has run all its steps. `last` describes the result of the last step. */
 static void finish_operation(struct group *g, struct group_effects *fx, const char *last)
 {
     const struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
     bool handover = g->intent.kind != GROUP_MOVE_NONE;
 
-    if (is_drill(g)) {
+    if (is_fence_drill(g)) {
         fail_operation(g, fx, last);
-    } else if (operation_is(g, DECISION_FENCE)) {
-        fail_fence(g, fx, last);
+    } else if (operation_has_kind(g, DECISION_FENCE)) {
+        end_failed_fence(g, fx, last);
     } else if (op->error[0] != '\0') {
-        fail_stop(g, fx, op->error);
-    } else if (!operation_is(g, DECISION_STOP)) {
+        end_failed_stop(g, fx, op->error);
+    } else if (!operation_has_kind(g, DECISION_STOP)) {
         if (n->managed && op->step.kind != GROUP_STEP_GRANT &&
             op->step.kind != GROUP_STEP_RELEASE) {
-            node_forget_starting(
+            node_reset_probes_failed_at_start(
                 g, op->node, !handover, handover && g->forced != op->node ? op->began_ms : -1);
         }
         end_operation(g, fx, true, last);
     } else if (n->running == GROUP_YES) {
-        fail_stop(g, fx, n->status_why);
-    } else if (n->listener[0] != '\0' || n->stranger || fencing_token_pending(g, op->node)) {
-        end_operation(g, fx, false, node_unseen_why(g, op->node));
+        end_failed_stop(g, fx, n->status_why);
+    } else if (n->listener[0] != '\0' || n->stranger || fencing_token_is_unverified(g, op->node)) {
+        end_operation(g, fx, false, node_why_stop_is_unconfirmed(g, op->node));
     } else {
-        belief_update(g, fx, op->node, EVIDENCE_STOPPED);
+        belief_update_stopped_or_running(g, fx, op->node, EVIDENCE_STOPPED);
         end_operation(g, fx, true, last);
     }
 }
 
-/* ---- What follows from a step ---- */
-
-/* A failed kill halts the list, so that no disk is unmounted under a running process. */
-static void continue_stop(
+/* A failed kill skips the remaining stops, so that no disk is unmounted under a running process. */
+static void handle_stop_result(
     struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *why)
 {
     struct group_operation *op = &g->operation;
@@ -343,11 +344,11 @@ static void continue_stop(
     bool is_kill = step->kind == GROUP_STEP_KILL;
 
     if (outcome == GROUP_OK) {
-        belief_set_resource(g, op->node, step->action, GROUP_RESOURCE_STOPPED, step->detail);
+        belief_set_resource_state(g, op->node, step->action, GROUP_RESOURCE_STOPPED, step->detail);
         op->error[0] = '\0';
         op->cursor += !is_kill;
     } else if (outcome == GROUP_UNKNOWN) {
-        end_unanswered_stop(g, fx, why);
+        end_stop_operation_without_reply(g, fx, why);
     } else if (!g->rules.resource[step->action].exclusive) {
         op->cursor++;
     } else if (!is_kill) {
@@ -358,66 +359,68 @@ static void continue_stop(
     }
 }
 
-static void continue_start(
+static void handle_start_result(
     struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *why)
 {
     const struct group_step_state *step = &g->operation.step;
-    bool slow = outcome == GROUP_FAIL && step_timed_out(g);
+    bool slow = outcome == GROUP_FAIL && step_has_timed_out(g);
 
-    if (outcome == GROUP_OK || (slow && state_of(g, step->action) == GROUP_RESOURCE_RUNNING &&
-                                facts_own(g, step->node) == GROUP_YES)) {
-        belief_set_resource(g, step->node, step->action, GROUP_RESOURCE_RUNNING, step->detail);
+    if (outcome == GROUP_OK ||
+        (slow && get_resource_state(g, step->action) == GROUP_RESOURCE_RUNNING &&
+         facts_service_probe_status(g, step->node) == GROUP_YES)) {
+        belief_set_resource_state(
+            g, step->node, step->action, GROUP_RESOURCE_RUNNING, step->detail);
         return;
     }
-    belief_set_resource(
+    belief_set_resource_state(
         g, step->node, step->action,
         slow || outcome == GROUP_UNKNOWN ? GROUP_RESOURCE_STARTING : GROUP_RESOURCE_FAILED, why);
     if (outcome == GROUP_UNKNOWN) {
-        belief_drop_status(g, step->node, step->detail);
+        belief_invalidate_node_status(g, step->node, step->detail);
     }
     g->node[step->node].start_timeouts += slow && g->operation.start_ms == 0;
-    node_start_failed(g, step->node);
+    node_count_failed_start(g, step->node);
     fail_operation(g, fx, why);
 }
 
-static void continue_status(struct group *g, struct group_effects *fx, const char *why)
+static void handle_status_result(struct group *g, struct group_effects *fx, const char *why)
 {
     struct group_operation *op = &g->operation;
     const struct group_node *n = &g->node[op->node];
 
-    if (operation_is(g, DECISION_FENCE) || op->error[0] != '\0') {
+    if (operation_has_kind(g, DECISION_FENCE) || op->error[0] != '\0') {
         return;
     }
-    if (operation_is(g, DECISION_STOP)) {
+    if (operation_has_kind(g, DECISION_STOP)) {
         if (n->running == GROUP_UNSURE) {
-            end_unanswered_stop(g, fx, why);
+            end_stop_operation_without_reply(g, fx, why);
         } else if (n->running == GROUP_NO && n->has_share) {
             add_step(op, GROUP_STEP_SYNC, op->node, 0);
         }
     } else if (n->running == GROUP_UNSURE || n->listener[0] != '\0' || n->shutting_down) {
         end_operation(g, fx, false, why);
     } else {
-        add_repair(g);
+        add_repair_steps(g);
     }
 }
 
-static void continue_fence(struct group *g, struct group_effects *fx, const char *why)
+static void handle_fence_success(struct group *g, struct group_effects *fx, const char *why)
 {
     int node = g->operation.node;
 
     g->fence_fails = 0;
     for (int i = 0; i < g->rules.n_resources; i++) {
-        belief_set_resource(g, node, i, GROUP_RESOURCE_STOPPED, "fenced");
+        belief_set_resource_state(g, node, i, GROUP_RESOURCE_STOPPED, "fenced");
     }
-    belief_update(g, fx, node, EVIDENCE_FENCED);
-    belief_drop_status(g, node, "fenced");
-    node_ask_anew(g, node);
+    belief_update_stopped_or_running(g, fx, node, EVIDENCE_FENCED);
+    belief_invalidate_node_status(g, node, "fenced");
+    node_reset_probes(g, node);
     end_operation(g, fx, true, why);
 }
 
-/* A drill exists because the fence may not work, so a node that still answers is asked again. If it
- * shows everything as stopped, the move goes on with an ordinary stop, which proves that. */
-static void check_drilled_node(struct group *g, struct group_effects *fx, const char *why)
+/* Verifies the fence of a drill on a node that still responds. If the node shows all resources as
+ * stopped, the move continues with an ordinary stop, which proves it. */
+static void verify_drill_fence(struct group *g, struct group_effects *fx, const char *why)
 {
     const struct group_node *n = &g->node[g->operation.node];
     char text[GROUP_TEXT_MAX];
@@ -429,36 +432,39 @@ static void check_drilled_node(struct group *g, struct group_effects *fx, const 
         g->intent.fences = false;
         end_operation(g, fx, true, why);
     } else {
-        continue_fence(g, fx, why);
+        handle_fence_success(g, fx, why);
     }
 }
 
-static void format_end(const struct group *g, enum group_outcome outcome, char why[GROUP_TEXT_MAX])
+static void format_step_result(
+    const struct group *g, enum group_outcome outcome, char why[GROUP_TEXT_MAX])
 {
     const struct group_step_state *step = &g->operation.step;
     const char *node = group_node_name(g, step->node);
     char words[GROUP_TEXT_MAX];
 
     if (step->kind == GROUP_STEP_ASK && !g->shadow) {
-        effects_text(why, GROUP_TEXT_MAX, "vetoed by a before-move hook: %s", step->detail);
+        format_truncated_utf8(
+            why, GROUP_TEXT_MAX, "vetoed by a before-move hook: %s", step->detail);
     } else if (step->kind == GROUP_STEP_PREPARE) {
-        effects_text(
+        format_truncated_utf8(
             why, GROUP_TEXT_MAX, "nothing was stopped, because %s %s to take over: %s%s", node,
             outcome == GROUP_UNKNOWN ? "did not agree" : "refused", step->detail,
             outcome == GROUP_UNKNOWN ? ". Check that batond runs there and reaches etcd" : "");
     } else {
-        effects_text(
+        format_truncated_utf8(
             why, GROUP_TEXT_MAX, "%s on %s: %s",
-            group_step_words(g, step->kind, step->action, words, sizeof words), node, step->detail);
+            group_format_step(g, step->kind, step->action, words, sizeof words), node,
+            step->detail);
     }
 }
 
-void operation_continue(struct group *g, struct group_effects *fx, enum group_outcome outcome)
+void operation_on_step_ended(struct group *g, struct group_effects *fx, enum group_outcome outcome)
 {
     struct group_operation *op = &g->operation;
     char why[GROUP_TEXT_MAX];
 
-    format_end(g, outcome, why);
+    format_step_result(g, outcome, why);
     if (op->step.status == GROUP_STEP_SKIPPED) {
         fail_operation(g, fx, why);
         return;
@@ -466,38 +472,38 @@ void operation_continue(struct group *g, struct group_effects *fx, enum group_ou
     switch (op->step.kind) {
     case GROUP_STEP_STOP:
     case GROUP_STEP_KILL:
-        continue_stop(g, fx, outcome, why);
+        handle_stop_result(g, fx, outcome, why);
         break;
     case GROUP_STEP_START:
-        continue_start(g, fx, outcome, why);
+        handle_start_result(g, fx, outcome, why);
         break;
     case GROUP_STEP_STATUS:
-        if (is_drill(g) && op->step.node == op->node) {
-            check_drilled_node(g, fx, why);
+        if (is_fence_drill(g) && op->step.node == op->node) {
+            verify_drill_fence(g, fx, why);
         } else {
-            continue_status(g, fx, why);
+            handle_status_result(g, fx, why);
         }
         break;
     case GROUP_STEP_SYNC:
         if (outcome == GROUP_UNKNOWN) {
-            end_unanswered_stop(g, fx, why);
+            end_stop_operation_without_reply(g, fx, why);
         } else if (outcome == GROUP_FAIL) {
-            fail_stop(g, fx, why);
+            end_failed_stop(g, fx, why);
         }
         break;
     case GROUP_STEP_ARM:
         if (outcome != GROUP_OK) {
-            belief_drop_status(g, op->node, op->step.detail);
-            node_start_failed(g, op->node);
+            belief_invalidate_node_status(g, op->node, op->step.detail);
+            node_count_failed_start(g, op->node);
             fail_operation(g, fx, why);
         }
         break;
     case GROUP_STEP_POWER:
     case GROUP_STEP_FENCE:
-        if (outcome == GROUP_OK && is_drill(g) && facts_seen(g, op->node)) {
+        if (outcome == GROUP_OK && is_fence_drill(g) && facts_is_reachable(g, op->node)) {
             add_step(op, GROUP_STEP_STATUS, op->node, 0);
         } else if (outcome == GROUP_OK) {
-            continue_fence(g, fx, why);
+            handle_fence_success(g, fx, why);
         }
         break;
     default:
@@ -506,7 +512,7 @@ void operation_continue(struct group *g, struct group_effects *fx, enum group_ou
         }
     }
     if (op->row != NULL && ++op->cursor < op->count) {
-        load_step(op);
+        load_current_step(op);
     } else if (op->row != NULL) {
         finish_operation(g, fx, why);
     }

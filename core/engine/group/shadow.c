@@ -1,39 +1,39 @@
-/* In shadow: something else moves the service, and this group only says what it would do.
+/* Shadow mode: another tool moves the service, and the group only reports what it would do.
  *
- * It decides as any other: the policy's proposals, remediations, rogues and an owner that does not
- * serve become moves, whose steps are run as far as they only look. The first one that
- * would change anything is answered "shadowed", and there the move ends; a grant is left out
- * in the same way. What would have been is told once, and again only when what is seen has
- * changed: another owner, or a verdict that went and came back.
+ * The group decides as usual: proposals, remediations, unexpected instances and a failed owner
+ * become moves. Read-only steps run. The first step that would change anything, including a grant,
+ * is skipped and ends the move. Each action is reported once, and again only after the owner or a
+ * node's health has changed.
  *
- * As nothing that it decides happens, it must follow what does: the node that is seen
- * serving, when the owner is not, is the owner from then on. */
+ * Since its decisions have no effect, the group follows what it observes: if another node is seen
+ * serving and the owner is not, that node becomes the owner. */
 #include "base/memory.h"
 #include "internal.h"
 
-#define BOTH_RUN_MIN 2 /* looks in a row that see two nodes serve: they are not made at once */
+#define BOTH_RUN_MIN 2 /* consecutive status checks that must show two nodes serving */
 
-void shadow_begin(struct group *g)
+void shadow_init(struct group *g)
 {
-    g->would = memory_zeroed(1, sizeof *g->would);
+    g->would = memory_calloc(1, sizeof *g->would);
     g->would->owner = g->would->from = g->would->target = GROUP_NOBODY;
 }
 
-/* A start is a failover from nobody, told again under the other name by the policy. */
-static unsigned bit_of(enum group_move_kind kind)
+/* Returns the bit for a kind of move in the set of reported moves. A first start shares the bit of
+ * a failover, because the policy proposes the same move under that name. */
+static unsigned get_move_kind_bit(enum group_move_kind kind)
 {
     return 1u << (unsigned)(kind == GROUP_MOVE_START ? GROUP_MOVE_FAILOVER : kind);
 }
 
-void shadow_forget(struct group *g)
+void shadow_forget_reported_actions(struct group *g)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].would_moves = g->node[i].would_remediations = 0;
     }
 }
 
-/* Is what was told still as it was then? Unknown in between changes nothing. */
-void shadow_review(struct group *g)
+/* Shadow mode: lets actions be reported again if the owner or a node's health has changed. */
+void shadow_rearm_reports_on_change(struct group *g)
 {
     bool changed;
 
@@ -44,38 +44,40 @@ void shadow_review(struct group *g)
     for (int i = 0; i < g->n_nodes; i++) {
         struct group_node *n = &g->node[i];
 
-        if (n->healthy != GROUP_UNSURE && n->healthy != n->would_fit) {
-            n->would_fit = n->healthy;
+        if (n->healthy != GROUP_UNSURE && n->healthy != n->would_healthy) {
+            n->would_healthy = n->healthy;
             changed = true;
         }
-        if (n->running != GROUP_UNSURE && n->running != n->would_serving) {
-            n->would_serving = n->running;
-            n->would_moves &= ~(bit_of(GROUP_MOVE_EVICT) | bit_of(GROUP_MOVE_RESTORE));
+        if (n->running != GROUP_UNSURE && n->running != n->would_running) {
+            n->would_running = n->running;
+            n->would_moves &=
+                ~(get_move_kind_bit(GROUP_MOVE_EVICT) | get_move_kind_bit(GROUP_MOVE_RESTORE));
         }
     }
     if (changed) {
         g->would->owner = g->owner;
-        shadow_forget(g);
+        shadow_forget_reported_actions(g);
     }
 }
 
-/* A handover that was told is not told again for the next node that could take: had it been
- * carried out, nobody would ask. */
-bool shadow_reported(const struct group *g, enum group_move_kind kind, int node, int action)
+/* Returns true if shadow mode has already reported this action. A move that was reported for one
+ * target is not reported for other targets, because the first would have ended the need. */
+bool shadow_is_already_reported(
+    const struct group *g, enum group_move_kind kind, int node, int action)
 {
     const struct group_node *n = &g->node[node];
-    unsigned plans = 0;
+    unsigned moves = 0;
 
     if (kind == GROUP_MOVE_REMEDIATION) {
         return (n->would_remediations & (1u << (unsigned)action)) != 0;
     }
-    for (int i = 0; i < g->n_nodes && group_is_handover(kind); i++) {
-        plans |= g->node[i].would_moves;
+    for (int i = 0; i < g->n_nodes && group_move_changes_owner(kind); i++) {
+        moves |= g->node[i].would_moves;
     }
-    return ((n->would_moves | plans) & bit_of(kind)) != 0;
+    return ((n->would_moves | moves) & get_move_kind_bit(kind)) != 0;
 }
 
-static void put_into_words(const struct group *g, const struct group_move *move, char *to)
+static void format_shadow_action(const struct group *g, const struct group_move *move, char *to)
 {
     const char *target = group_node_name(g, move->target);
     char what[GROUP_TEXT_MAX];
@@ -86,14 +88,15 @@ static void put_into_words(const struct group *g, const struct group_move *move,
             what, "tried %s on %s", g->rules.remediation[move->remediation].action.name, target);
         break;
     case GROUP_MOVE_RESTORE:
-        FORMAT_TEXT(what, "started it again on %s", target);
+        FORMAT_TEXT(what, "restarted the service on %s", target);
         break;
     case GROUP_MOVE_EVICT:
-        FORMAT_TEXT(what, "stopped it on %s", target);
+        FORMAT_TEXT(what, "stopped the service on %s", target);
         break;
     default:
         if (move->from == GROUP_NOBODY) {
-            FORMAT_TEXT(what, "started it on %s, epoch %lld", target, (long long)g->epoch + 1);
+            FORMAT_TEXT(
+                what, "started the service on %s, epoch %lld", target, (long long)g->epoch + 1);
         } else {
             FORMAT_TEXT(
                 what, "failed %s from %s to %s, epoch %lld",
@@ -101,10 +104,10 @@ static void put_into_words(const struct group *g, const struct group_move *move,
                 target, (long long)g->epoch + 1);
         }
     }
-    effects_text(to, GROUP_TEXT_MAX, "would have %s: %s", what, move->why);
+    format_truncated_utf8(to, GROUP_TEXT_MAX, "would have %s: %s", what, move->why);
 }
 
-void shadow_report(struct group *g, struct group_effects *fx, const char *end)
+void shadow_report_move(struct group *g, struct group_effects *fx, const char *end)
 {
     struct group_would *would = g->would;
     const struct group_move *move = &g->move;
@@ -115,18 +118,18 @@ void shadow_report(struct group *g, struct group_effects *fx, const char *end)
     would->at_ms = move->began_ms;
     SET_TEXT(would->why, move->why);
     SET_TEXT(would->end, end);
-    put_into_words(g, move, would->text);
+    format_shadow_action(g, move, would->text);
     if (move->kind == GROUP_MOVE_REMEDIATION) {
         g->node[move->target].would_remediations |= 1u << (unsigned)move->remediation;
     } else {
-        g->node[move->target].would_moves |= bit_of(move->kind);
+        g->node[move->target].would_moves |= get_move_kind_bit(move->kind);
     }
-    effects_notice(fx, GROUP_NOTICE_SHADOWED, would->target, "%s", would->text);
+    effects_add_notice(fx, GROUP_NOTICE_SHADOWED, would->target, "%s", would->text);
 }
 
-/* No stop can clear a node, so the status decides. Two nodes are not checked at the same moment, so
- * a second instance counts only when it is seen again. */
-void shadow_describe(const struct group *g, struct situation *now)
+/* Shadow mode stops nothing, so the status alone shows whether a node runs the service. Nodes are
+ * not checked at the same moment, so a second instance counts only if seen repeatedly. */
+void shadow_infer_stopped_servers(const struct group *g, struct situation *now)
 {
     int run = g->rules.status_fall > BOTH_RUN_MIN ? g->rules.status_fall : BOTH_RUN_MIN;
     bool owner_runs = g->owner != GROUP_NOBODY && g->node[g->owner].running == GROUP_YES;

@@ -1,5 +1,4 @@
-/* What a group is at a moment. Written in core/engine/group only, read by anyone who has the group.
- */
+/* Defines the runtime state of a group. Any code may read it; only core/engine/group writes it. */
 #ifndef BATON_ENGINE_GROUP_STATE_H
 #define BATON_ENGINE_GROUP_STATE_H
 
@@ -10,163 +9,162 @@ enum group_outcome {
     GROUP_UNKNOWN = 0,
     GROUP_OK,
     GROUP_FAIL
-}; /* of one observation */
+};
 
-struct group_health {          /* one probe on one node */
-    enum group_outcome status; /* after rise and fall; GROUP_UNKNOWN at first */
-    enum group_outcome last;   /* the last observation */
-    bool resting;              /* not asked on this node now */
-    int run;                   /* length of the run of `last` */
-    int64_t since_ms;          /* `status` holds since then */
-    int64_t seen_ms;           /* time of the last observation; 0 before the first */
-    int64_t latency_us;        /* of the last observation */
-    double value;              /* what it measured, if it measures (clock offset, …) */
+struct group_health {          /* state of one probe on one node */
+    enum group_outcome status; /* result after the rise and fall thresholds; initially UNKNOWN */
+    enum group_outcome last;   /* result of the probe's most recent run */
+    bool resting;              /* the probe is inactive on this node in its current role */
+    int run;                   /* number of consecutive probe results that equal `last` */
+    int64_t since_ms;          /* when the probe's status last changed */
+    int64_t seen_ms;           /* time of the probe's last result; 0 before the first */
+    int64_t latency_us;        /* duration of the probe's most recent run */
+    double value;              /* measured value, such as a clock offset, if the probe has one */
     char detail[GROUP_TEXT_MAX / 2];
 };
 
 enum group_resource_state {
-    GROUP_RESOURCE_UNKNOWN = 0, /* no status has reported it */
-    GROUP_RESOURCE_STOPPED,     /* nothing of it is there: no job and no process */
-    GROUP_RESOURCE_STARTING,    /* queued, activating, or its probe has not passed yet */
+    GROUP_RESOURCE_UNKNOWN = 0, /* no status check has reported the resource yet */
+    GROUP_RESOURCE_STOPPED,     /* no job and no process of the resource exists */
+    GROUP_RESOURCE_STARTING,    /* queued, activating, or the resource's probe has not passed yet */
     GROUP_RESOURCE_RUNNING,
     GROUP_RESOURCE_STOPPING,
-    GROUP_RESOURCE_FAILED,  /* something of it is there, and does not work */
-    GROUP_RESOURCE_PENDING, /* only in reports: added or renamed, and not started yet */
+    GROUP_RESOURCE_FAILED,  /* the resource is at least partly present, but does not work */
+    GROUP_RESOURCE_PENDING, /* for display: the resource is new or renamed, and not started yet */
 };
 
-/* What a status check reports of one resource. */
+/* The status of one resource, as reported by a status check. */
 struct group_resource_status {
     enum group_resource_state state;
-    bool by_probe; /* FAILED: its kind reports it as running, but its probe fails */
-    int restarts;  /* automatic ones by systemd or Windows, as a counter that rises */
-    int64_t start_timeout_ms, stop_timeout_ms; /* its own; 0: none, or infinite */
+    bool by_probe; /* FAILED only because the probe fails; the resource itself is running */
+    int restarts;  /* running count of automatic restarts by systemd or Windows */
+    int64_t start_timeout_ms, stop_timeout_ms; /* the resource's own timeouts; 0: none */
     char detail[GROUP_TEXT_MAX / 2];
 };
 
-/* What one status check found on a node that answered. */
+/* The result of one successful status check of a node. */
 struct group_status {
-    char boot[GROUP_NAME_MAX]; /* differs after each boot of the node; "": not known */
-    /* The node has run the whole stop list by itself, at its shutdown, and has synced the shares.
-     */
+    char boot[GROUP_NAME_MAX]; /* boot ID, which changes with each reboot; "": unknown */
+    /* The node is shutting down, and has stopped all resources and synced the shares by itself. */
     bool stopped_at_shutdown;
-    bool has_share;      /* its resources write to a share, which a stop has to sync */
-    int64_t recovery_ms; /* what is left of a recovery from before the restart: see struct group */
-    char listener[GROUP_TEXT_MAX / 2]; /* a process of no resource on a resource's port; "": none */
-    struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* [rules.n_resources] are valid */
+    bool has_share;      /* the resources write to a share, which must be synced after a stop */
+    int64_t recovery_ms; /* time left without stops after a prerequisite failed everywhere */
+    char listener[GROUP_TEXT_MAX / 2]; /* foreign process on a resource's port; "": none */
+    struct group_resource_status resource[GROUP_RESOURCES_MAX]; /* rules.n_resources entries */
 };
 
-#define GROUP_CRASH_LOOP 3 /* automatic restarts within two minutes */
+#define GROUP_CRASH_LOOP 3 /* this many automatic restarts within two minutes are a crash loop */
 
-/* One resource on one node. It keeps its last state while the node does not answer. */
+/* One resource on one node. The last state is kept while the node is unreachable. */
 struct group_resource {
     struct group_resource_status status;
-    int64_t since_ms;                     /* it has that state since then */
-    int64_t restart_ms[GROUP_CRASH_LOOP]; /* of its last automatic restarts, the oldest first */
-    enum group_resource_state
-        shown; /* to people. PENDING needs no repair, so `status` has RUNNING */
+    int64_t since_ms;                     /* when the displayed state last changed */
+    int64_t restart_ms[GROUP_CRASH_LOOP]; /* times of the last automatic restarts, oldest first */
+    enum group_resource_state shown;      /* for display; `status` has RUNNING instead of PENDING */
 };
 
 struct group_node {
     char name[GROUP_NAME_MAX];
     int priority;
-    uint32_t way, token_directory; /* as in struct site */
+    uint32_t endpoint, token_directory; /* hashes of the endpoint and fencing token directory */
     enum fsm_state state;
     int64_t state_since_ms;
     char state_why[GROUP_TEXT_MAX];
-    enum group_answer verdict; /* the policy's last word; GROUP_UNSURE rests on an unknown */
+    enum group_answer verdict; /* health according to the policy; UNSURE if a probe is unknown */
     char verdict_why[GROUP_TEXT_MAX];
-    enum group_answer healthy; /* the verdict; but an owner that does not serve is not healthy */
+    enum group_answer healthy; /* like `verdict`, but an owner that does not serve is unhealthy */
     int64_t health_since_ms;
     char health_why[GROUP_TEXT_MAX];
-    bool managed;       /* this controller checks it and acts on it */
-    bool alive;         /* it is not managed, and its own Baton publishes its state */
-    const char *barred; /* why it can't become the owner; NULL: it can */
+    bool managed;       /* this controller checks the node and runs operations on it */
+    bool alive;         /* the node is a peer whose batond currently publishes its state */
+    const char *barred; /* why the node can't become the owner; NULL: it can */
 
-    /* Written by belief.c only. */
+    /* Only belief.c writes the following fields, which track what runs on the node. */
     enum group_belief belief;
-    /* MAY_RUN: the last boot in which anything may have run. Otherwise the number of resources that
-     * were proven stopped. 0: any boot, or all resources. */
+    /* If the node may run resources: hash of the last boot in which one may have run (0: any).
+     * Otherwise: the number of resources that were proven stopped (0: all). */
     uint32_t belief_scope;
-    uint32_t boot;                   /* hash of its boot ID at the last status; 0: not known */
-    uint32_t known_boot;             /* the last `boot` that was not 0; only a drill reads it */
-    struct group_resource *resource; /* [rules.n_resources] */
-    enum group_answer running;       /* is an exclusive resource not stopped? UNSURE: no status */
-    bool whole;                      /* all resources were up, as far as is known */
-    bool has_share;                  /* as in struct group_status */
-    bool shutting_down;              /* it has run the stop list by itself */
-    bool met; /* it has answered a status check since batond started or a pause ended */
-    char listener[GROUP_TEXT_MAX / 2]; /* as in struct group_status */
-    int status_run;                    /* status checks in a row with this `serving` and `whole` */
-    int64_t running_seen_ms, status_since_ms; /* of the last of them, and of the first */
+    uint32_t boot;                   /* hash of the boot ID in the last status; 0: unknown */
+    uint32_t known_boot;             /* last non-zero boot ID hash; used only by drills */
+    struct group_resource *resource; /* array of rules.n_resources entries */
+    enum group_answer running; /* YES: an exclusive resource is not stopped; UNSURE: no status */
+    bool whole;                /* all resources are running, as far as is known */
+    bool has_share;            /* the node writes to a share that a stop must sync */
+    bool shutting_down;        /* the node has stopped all resources for its shutdown */
+    bool met; /* the node has answered a status check since start-up or the last pause */
+    char listener[GROUP_TEXT_MAX / 2];        /* foreign process on a resource's port; "": none */
+    int status_run;                           /* consecutive status checks with the same result */
+    int64_t running_seen_ms, status_since_ms; /* last and first check with this status */
     char status_why[GROUP_TEXT_MAX / 2];
-    int64_t evidence_ms; /* a status that was requested before then is out of date */
+    int64_t evidence_ms; /* status checks that were sent before this time are stale */
 
-    int64_t failing_ms;     /* it was whole until then, and Baton has not stopped it; 0: not so */
-    bool abandoned;         /* it owns the group and does not answer, and another node is wanted */
-    bool instance_reported; /* people were told that it runs resources without owning the group */
-    int stop_fails;         /* in a row */
-    int64_t stop_failed_ms, stop_unanswered_ms; /* of the last such stop; 0: there was none */
-    char stop_error[GROUP_TEXT_MAX];            /* of the last failed stop */
-    int start_fails, start_timeouts;            /* since it was last proven */
-    int64_t start_rest_ms; /* only an operator starts anything on it before then */
-    bool proven;           /* it has served well for a minute */
-    bool given_up;         /* the policy has moved the service away, and it was not proven since */
+    int64_t failing_ms;     /* when a resource went down without Baton stopping it; 0: none did */
+    bool abandoned;         /* the owner is unreachable, and a failover is wanted */
+    bool instance_reported; /* an unexpected instance on this node has been reported */
+    int stop_fails;         /* number of consecutive failed stops */
+    int64_t stop_failed_ms, stop_unanswered_ms; /* last failed and last unanswered stop; 0: none */
+    char stop_error[GROUP_TEXT_MAX];            /* error message of the last failed stop */
+    int start_fails, start_timeouts;            /* counts since the node last served for a minute */
+    int64_t start_backoff_ms; /* end of the back-off after a failed start; operators override it */
+    bool proven;              /* the node has served without failure for a minute */
+    bool given_up; /* the policy failed over from this node, which has not served well since */
 
-    bool has_token; /* it has stored a fencing token */
-    bool stranger;  /* it has another address now, or no token: it may be another machine */
-    bool forgetful; /* it answers, but could not store its fencing token: it is the last choice */
+    bool has_token; /* the node has stored a fencing token */
+    bool stranger;  /* new address or lost fencing token: the node may be another machine */
+    bool forgetful; /* the node could not store its fencing token, so it is the last choice */
 
-    char maintenance[GROUP_TEXT_MAX]; /* an operator works on it: by whom, and why; "": nobody */
-    char leaving[GROUP_TEXT_MAX];     /* likewise, as soon as another server serves in its place */
+    char maintenance[GROUP_TEXT_MAX]; /* who began the maintenance, and why; "": none */
+    char leaving[GROUP_TEXT_MAX];     /* reason for a maintenance that waits for a move */
     struct group_maintenance_wall maintenance_wall;
 
-    int64_t heard_ms;            /* of its last answer to anything; 0: there was none */
-    bool missed;                 /* the last heartbeat was missed */
-    bool answered;               /* it has answered another probe since that heartbeat */
-    struct group_health *health; /* [rules.n_probes] */
+    int64_t heard_ms;            /* time of the node's last response of any kind; 0: never */
+    bool missed;                 /* the last heartbeat probe failed */
+    bool answered;               /* another probe has succeeded since the missed heartbeat */
+    struct group_health *health; /* array of rules.n_probes entries */
     int remediation_tries[GROUP_ACTIONS_MAX];
     int64_t remediation_first_ms[GROUP_ACTIONS_MAX];
-    unsigned would_moves, would_remediations;   /* shadow: told of it, and all is as it was then */
-    enum group_answer would_fit, would_serving; /* shadow: the last of each that was sure */
+    unsigned would_moves, would_remediations; /* shadow mode: bit sets of reported actions */
+    enum group_answer would_healthy,
+        would_running; /* shadow mode: the node's last known health and running state */
 };
 
-static inline bool group_is_clear(const struct group_node *node)
+static inline bool group_is_confirmed_stopped(const struct group_node *node)
 {
     return node->belief == GROUP_CLEAR;
 }
 
 enum group_move_kind {
     GROUP_MOVE_NONE = 0,
-    GROUP_MOVE_FAILOVER,    /* the owner failed, or there is none */
-    GROUP_MOVE_FAILBACK,    /* from a healthy owner to a preferred node */
-    GROUP_MOVE_MANUAL,      /* an operator moves it from a healthy owner to any healthy node */
-    GROUP_MOVE_RESTORE,     /* the owner does not serve: start it again where it is */
+    GROUP_MOVE_FAILOVER, /* the owner has failed, or the group has no owner */
+    GROUP_MOVE_FAILBACK, /* from a healthy owner to a preferred node */
+    GROUP_MOVE_MANUAL,   /* an operator moves the service from a healthy owner to a healthy node */
+    GROUP_MOVE_RESTORE,  /* restart the service on the owner, which does not serve */
     GROUP_MOVE_REMEDIATION, /* one remediation on one node */
     GROUP_MOVE_EVICT,       /* stop a node that runs an unexpected instance */
-    GROUP_MOVE_START, /* start-up: nobody serves, the preferred healthy node does from now on */
+    GROUP_MOVE_START,       /* first start of the group, on the preferred healthy node */
 };
 
 enum group_step_kind {
-    GROUP_STEP_ASK = 0, /* hooks that may veto a planned move */
-    GROUP_STEP_STOP,    /* of one resource */
-    GROUP_STEP_STATUS,  /* of all resources */
-    GROUP_STEP_POWER,   /* asks a fence level whether the node is off already */
+    GROUP_STEP_ASK = 0, /* run the hooks that may veto a planned move */
+    GROUP_STEP_STOP,    /* stop one resource */
+    GROUP_STEP_STATUS,  /* check the status of all resources */
+    GROUP_STEP_POWER,   /* query a fence device whether the node is already off */
     GROUP_STEP_FENCE,
     GROUP_STEP_GRANT,
-    GROUP_STEP_START, /* of one resource */
-    GROUP_STEP_KILL,  /* of one resource */
-    GROUP_STEP_SYNC,  /* of the share */
+    GROUP_STEP_START, /* start one resource */
+    GROUP_STEP_KILL,  /* kill one resource */
+    GROUP_STEP_SYNC,  /* flush writes to the share */
     GROUP_STEP_REMEDIATION,
-    GROUP_STEP_RELEASE, /* peers: give the baton back to the store */
-    GROUP_STEP_PREPARE, /* peers: the target agrees to take over, before anything is stopped */
-    GROUP_STEP_ARM,     /* the watcher of self-fencing */
+    GROUP_STEP_RELEASE, /* peer mode: release the group's ownership in etcd */
+    GROUP_STEP_PREPARE, /* peer mode: get the target's agreement before anything is stopped */
+    GROUP_STEP_ARM,     /* arm the self-fencing watcher on the node */
 };
 
 enum group_step_status {
     GROUP_STEP_PENDING = 0,
-    GROUP_STEP_RECORDING, /* waits until the journal has it */
+    GROUP_STEP_RECORDING, /* waiting for the journal to write the step's record */
     GROUP_STEP_RUNNING,
-    GROUP_STEP_RESTING, /* between two attempts */
+    GROUP_STEP_RESTING, /* the step waits for its next attempt */
     GROUP_STEP_DONE,
     GROUP_STEP_FAILED,
     GROUP_STEP_SKIPPED,
@@ -176,68 +174,68 @@ struct group_step_state {
     enum group_step_kind kind;
     enum group_step_status status;
     int node;
-    int action; /* index of its resource, fence level or remediation */
+    int action; /* index of the step's resource, fence level or remediation */
     int attempt;
-    int64_t record_seq; /* of the begin of this attempt */
+    int64_t record_seq; /* sequence number of this attempt's STEP_BEGIN record */
     int64_t began_ms, ended_ms, due_ms;
     char detail[GROUP_TEXT_MAX];
 };
 
-#define GROUP_STEPS_MAX (3 * GROUP_RESOURCES_MAX + 4) /* of one operation */
+#define GROUP_STEPS_MAX (3 * GROUP_RESOURCES_MAX + 4) /* maximum steps of one operation */
 
-/* What one row of the decision table has ordered. A group runs one at a time. */
+/* The steps that execute one row of the decision table. A group runs one operation at a time. */
 struct group_operation {
-    const struct decision_row *row; /* NULL: none is under way */
+    const struct decision_row *row; /* NULL: no operation is in progress */
     int node;
-    int64_t epoch, began_ms; /* at its begin */
-    int64_t kill_after_ms;   /* the node must stop at once, and has this long; 0: not so */
-    int64_t start_ms;        /* the policy's timeout for each start of a repair; 0: none */
+    int64_t epoch, began_ms; /* epoch and time at which the operation began */
+    int64_t kill_after_ms;   /* time limit of an emergency stop; 0: not an emergency */
+    int64_t start_ms;        /* timeout of each resource start in a repair; 0: none */
     int count, cursor;
     struct {
         uint8_t kind, node, action;
     } list[GROUP_STEPS_MAX];
-    struct group_step_state step; /* list[cursor] */
-    char error[GROUP_TEXT_MAX];   /* of the stop that has halted the list; "": none has */
+    struct group_step_state step; /* state of the current step, list[cursor] */
+    char error[GROUP_TEXT_MAX];   /* error of the stop that ended the operation; "": none */
 };
 
-/* Where the policy, an operator or the decision table wants the service. It starts nothing. */
+/* A requested move of the service to `target`. It is only an input of the decision table. */
 struct group_intent {
-    enum group_move_kind kind; /* NONE: nothing is wanted. Otherwise a handover */
+    enum group_move_kind kind; /* NONE: no move is requested; otherwise a change of owner */
     int target;
     bool by_operator;
-    bool fences; /* a fence drill: the active node is fenced, not stopped. A restart forgets this */
+    bool fences; /* fence drill: fence the active node instead of stopping it; not persistent */
 };
 
-/* The remediation that the policy asks for. It counts for one call of group_step. */
+/* The remediation that the policy has proposed. It is valid for one call of group_process_event. */
 struct group_repair {
-    const char *why; /* NULL: none */
+    const char *why; /* the policy's reason; NULL: no remediation is proposed */
     int node, remediation;
 };
 
-/* What people see as one piece of work: the operations that serve an intent, or a single one. No
- * decision depends on it. */
+/* A move as shown to users: all operations for one move request, or a single operation. No decision
+ * depends on this struct. */
 struct group_move {
-    enum group_move_kind kind; /* NONE: it has ended */
+    enum group_move_kind kind; /* NONE: the move has ended */
     int64_t id;
-    int from, target; /* GROUP_NOBODY where there is none */
-    int remediation;  /* REMEDIATION: its index */
+    int from, target; /* the move's source and target nodes, or GROUP_NOBODY */
+    int remediation;  /* for GROUP_MOVE_REMEDIATION: index of the remediation */
     bool granted, by_operator;
     int64_t began_ms;
     char why[GROUP_TEXT_MAX];
-    int n_steps;                    /* that have begun */
-    struct group_step_state *steps; /* [group.steps_max] */
+    int n_steps;                    /* number of steps that have begun */
+    struct group_step_state *steps; /* array of group.steps_max entries */
 };
 
-enum group_blocked { /* why the group makes no move; an operator's resume clears any */
+enum group_blocked { /* reasons why the group makes no move */
     GROUP_BLOCKED_NONE = 0,
-    GROUP_BLOCKED_SPLIT_BRAIN, /* start-up: two serve and no record says who may */
+    GROUP_BLOCKED_SPLIT_BRAIN, /* several nodes serve, and no record names the owner */
     GROUP_BLOCKED_UNCONFIRMED, /* a node can't be confirmed stopped */
-    GROUP_BLOCKED_POLICY,      /* the policy broke a rule or a cap */
+    GROUP_BLOCKED_POLICY,      /* the policy has broken a rule or exceeded a limit */
     GROUP_BLOCKED_JOURNAL,     /* the journal can't be written */
-    GROUP_BLOCKED_FROZEN,      /* a broken invariant: a bug */
-    GROUP_BLOCKED_EPOCH, /* a higher epoch than ours was seen, or the store's went back: another
-                         controller grants, or this one's state is an old copy */
-    GROUP_BLOCKED_ASK,   /* failover="ask": a failover waits for a person's yes */
+    GROUP_BLOCKED_FROZEN,      /* an invariant was violated, which is a bug */
+    /* epoch conflict: a second controller exists, or the journal or etcd is an old copy */
+    GROUP_BLOCKED_EPOCH,
+    GROUP_BLOCKED_ASK, /* failover="ask": a failover needs an operator's approval */
 };
 #define GROUP_BLOCKED_REASONS (GROUP_BLOCKED_ASK + 1)
 
@@ -246,161 +244,160 @@ enum group_phase {
     GROUP_RUNNING
 };
 
-/* An alarm from outside that stands: told, and not cleared since. */
+/* An open alarm from an external monitoring system: received, and not cleared since. */
 struct group_alert {
-    int node;                  /* as it was named; GROUP_NOBODY: it speaks of the service */
-    int about;                 /* the node that had the baton then; GROUP_NOBODY: nobody knows */
-    char name[GROUP_NAME_MAX]; /* several of one node are told apart by it; may be "" */
+    int node;                  /* node named in the alarm; GROUP_NOBODY: the service */
+    int about;                 /* `node`, or the owner when the alarm began; may be GROUP_NOBODY */
+    char name[GROUP_NAME_MAX]; /* distinguishes the alarms of one node; may be "" */
     char by[GROUP_NAME_MAX];
     int64_t began_ms, heard_ms;
 };
 
-/* What monitoring systems outside have said (alert.c). */
+/* The open alarms of external monitoring systems, and the move that they request (alert.c). */
 struct group_alerts {
     int count, room;
     struct group_alert *alert;
-    struct group_alert more;    /* for those that found no room: it may be of any node */
-    enum group_move_kind wants; /* FAILOVER, FAILBACK; NONE: nothing */
-    int wants_node;             /* FAILOVER: away from there. FAILBACK: to it, or GROUP_NOBODY */
+    struct group_alert more;    /* stands for all alarms that did not fit; applies to any node */
+    enum group_move_kind wants; /* requested move: FAILOVER, FAILBACK or NONE */
+    int wants_node; /* node that an alarm moves the service off, or back to; or GROUP_NOBODY */
     int64_t wants_until_ms;
     char why[GROUP_TEXT_MAX];
-    int64_t
-        heard_ms; /* the last one that changed anything; 0: none. Its words, and what was done: */
-    char said[GROUP_TEXT_MAX], done[GROUP_TEXT_MAX];
+    int64_t heard_ms; /* time of the last alarm or all-clear; 0: none */
+    char summary[GROUP_TEXT_MAX], done[GROUP_TEXT_MAX];
 };
 
-/* What a group in shadow would have done last. */
+/* The last action that a group in shadow mode would have taken. */
 struct group_would {
-    enum group_move_kind kind; /* GROUP_MOVE_NONE: nothing yet */
-    int from, target;          /* GROUP_NOBODY where there is none */
-    int64_t at_ms;             /* when it was decided */
+    enum group_move_kind kind; /* GROUP_MOVE_NONE: no action was reported yet */
+    int from, target;          /* source and target of the reported move, or GROUP_NOBODY */
+    int64_t at_ms;             /* time of the decision */
     char why[GROUP_TEXT_MAX];
-    char text[GROUP_TEXT_MAX]; /* "would have failed over from server01 to server02, …" */
-    char end[GROUP_TEXT_MAX];  /* the step at which it ended, and what that would have run */
-    int owner;                 /* when anything was told last */
+    char text[GROUP_TEXT_MAX]; /* message: "would have failed over from A to B, …" */
+    char end[GROUP_TEXT_MAX];  /* the first skipped step, and the command it would have run */
+    int owner;                 /* the owner at the time of the shadow mode reports */
 };
 
-/* What a group among peers knows of its baton in the lease store. */
+/* Peer mode: the local view of the group's ownership and of the lease in the key-value store. */
 struct group_peers {
     int self;
-    int64_t candidate_ms, kill_after_ms; /* see struct group_setup */
-    bool has_journal;                    /* the records at the start had a grant */
-    bool held_before;    /* they name this node as owner, and the store has not said otherwise */
-    bool watchdog;       /* see struct group_setup */
-    int64_t lapse_epoch; /* this baton could not be handed over: its lease is to run out */
-    bool has_snapshot;   /* the store has said something since the start */
-    int owner;           /* what it said last: a node, GROUP_NOBODY or GROUP_STRANGER */
-    bool mine;           /* bound to our own lease */
-    int64_t epoch;       /* of the last grant that it told of */
-    int64_t known_at;    /* the store's revision of the last grant that is not in doubt; 0: none */
-    int known_owner;     /* the node that got it by that grant */
-    bool passed;         /* the last grant was made by the owner before */
-    int passed_by;       /* the previous owner, until it has reported that it is clear */
+    int64_t candidate_ms, kill_after_ms; /* takeover head start; stop time without a lease */
+    bool has_journal;                    /* the journal named an owner at start-up */
+    bool held_before;    /* the journal names this node as owner, and etcd has not objected */
+    bool watchdog;       /* this machine is reset if the service can't stop in time */
+    int64_t lapse_epoch; /* epoch whose ownership can't be passed on, so the lease must expire */
+    bool has_snapshot;   /* a snapshot of etcd has arrived since start-up */
+    int owner;           /* owner in etcd: a node, GROUP_NOBODY or GROUP_UNKNOWN_OWNER */
+    bool mine;           /* ownership is attached to the local node's lease */
+    int64_t epoch;       /* epoch of the last ownership grant that etcd reported */
+    int64_t known_at;    /* etcd revision of the last trusted ownership grant; 0: none */
+    int known_owner;     /* the owner named by the last trusted ownership grant */
+    bool passed;         /* the previous owner handed over ownership in a move */
+    int passed_by;       /* the previous owner, until it reports its service as stopped */
     enum group_move_kind how;
     char why[GROUP_TEXT_MAX];
-    int64_t owner_since_ms; /* the store has named `owner` since then */
+    int64_t owner_since_ms; /* when the owner last changed in etcd */
     int64_t free_since_ms;
-    int64_t stop_at_ms;          /* from then on we must not serve; 0: not proven at all */
-    bool by_consent;             /* proven by the other nodes, not by the store */
-    int64_t lease_ms;            /* our lease in the store stands until then; 0: it is gone */
-    int64_t consent_ms;          /* the others, or the guardian, let us serve until then */
-    bool proof_known;            /* something of this was said since the start */
-    int64_t consent_given_ms;    /* the baton is not taken before, the owner has our consent */
-    int64_t consent_given_epoch; /* the epoch with which that owner had it */
-    int64_t forgot_ms;           /* nor before: consent may be forgotten */
-    int64_t gone_epoch;          /* our batons up to this one are over for certain */
-    int64_t given_epoch; /* those up to this one were to be given away: nothing starts with them */
-    int64_t had_epoch;   /* what it was granted for is done: with this one we have served */
-    int64_t tried_epoch; /* we asked for this one and do not know what came of it */
-    int64_t void_seq;    /* the lease expired during the grant with this record */
-    int64_t retry_ms;    /* the store is not asked for anything before */
-    bool refused;        /* the store or the guardian said no; else it said nothing */
+    int64_t stop_at_ms;          /* end of this node's right to serve; 0: it has no right */
+    bool by_consent;             /* the right to serve comes from the peers, not from etcd */
+    int64_t lease_ms;            /* expiry time of the local lease; 0: the lease is lost */
+    int64_t consent_ms;          /* until when the peers or the guardian let this node serve */
+    bool proof_known;            /* the lease's state has been reported since start-up */
+    int64_t consent_given_ms;    /* this node has promised not to acquire ownership before then */
+    int64_t consent_given_epoch; /* epoch of the owner that this node promised not to replace */
+    int64_t forgot_ms;  /* a promise not to take over, made before a restart, may last until then */
+    int64_t gone_epoch; /* this node's ownership has ended for all epochs up to this */
+    int64_t given_epoch; /* ownership in epochs up to this was offered away: start nothing */
+    int64_t had_epoch;   /* last epoch in which this node acted as the owner */
+    int64_t tried_epoch; /* last epoch that this node requested; the result may be unknown */
+    int64_t void_seq;    /* journal record of an ownership request that outlived the lease */
+    int64_t retry_ms;    /* no request is sent to etcd before this time */
+    bool refused;        /* etcd refused the last request; false: it timed out */
     char refused_why[GROUP_TEXT_MAX];
-    int64_t reported_wall_ms[GROUP_NODES_MAX]; /* as in struct group_member */
-    char refusal[GROUP_TEXT_MAX];    /* why the store takes nothing that is written; "": it does */
-    char difference[GROUP_TEXT_MAX]; /* from the agreed configuration; "": none */
-    bool let_be;                   /* it serves, nobody has the baton and this node never had it */
-    bool lost;                     /* it has lost the lease, and is not clear yet */
-    bool rests[GROUP_NODES_MAX];   /* starts there failed a moment ago */
-    int blocked[GROUP_NODES_MAX];  /* enum group_blocked of its Baton */
-    int declines[GROUP_NODES_MAX]; /* moves in a row to which that node did not agree */
-    int64_t declined_until_ms[GROUP_NODES_MAX]; /* only an operator asks it again before then */
+    int64_t reported_wall_ms[GROUP_NODES_MAX]; /* time of each peer's last report */
+    char refusal[GROUP_TEXT_MAX];              /* why etcd rejects writes; "": it accepts them */
+    char difference[GROUP_TEXT_MAX]; /* mismatch with the agreed configuration; "": none */
+    bool serves_unowned;             /* the service may keep running here while there is no owner */
+    bool lost; /* this node has lost the lease, and is not confirmed stopped yet */
+    bool unavailable[GROUP_NODES_MAX];          /* whether each peer declines ownership */
+    int blocked[GROUP_NODES_MAX];               /* enum group_blocked of each peer */
+    int declines[GROUP_NODES_MAX];              /* consecutive moves that each peer has declined */
+    int64_t declined_until_ms[GROUP_NODES_MAX]; /* end of the back-off after a declined move */
 };
 
 struct group {
     char name[GROUP_NAME_MAX];
     struct group_rules rules;
     int n_nodes;
-    struct group_node *node; /* [n_nodes], in order of priority, then of configuration */
+    struct group_node *node; /* n_nodes entries, sorted by priority, then configuration order */
     enum group_phase phase;
     int64_t now_ms, born_ms;
-    int64_t wall_ms;       /* the wall clock at `now_ms`; only maintenance goes by it */
+    int64_t wall_ms;       /* wall time at `now_ms`; used only for maintenance */
     int owner;             /* node index, or GROUP_NOBODY */
-    int64_t epoch;         /* of the last grant; 0 before the first */
-    int64_t kill_after_ms; /* this node runs resources without a right: its time to stop; else 0 */
-    bool was_owned;        /* some node has owned the group: the next start is a failover */
+    int64_t epoch;         /* epoch of the last ownership grant; 0 before the first */
+    int64_t kill_after_ms; /* time limit to stop resources that run without the lease; else 0 */
+    bool was_owned;        /* the group has had an owner, so the next start is a failover */
     bool paused;
-    int64_t pause_at_ms; /* a move that was under way at the pause may go on until then */
+    int64_t pause_at_ms; /* the pause takes effect at this time, so that a running move can end */
     char paused_why[GROUP_TEXT_MAX];
     enum group_blocked blocked;
     char blocked_why[GROUP_TEXT_MAX];
     int64_t blocked_since_ms;
-    bool rules_new;      /* POLICY: another one was loaded, the next event ends it */
-    int blocked_node;    /* UNCONFIRMED: can't be confirmed stopped. ASK: could take over */
-    int64_t recovery_ms; /* a requirement had failed on all nodes: nothing is stopped until then */
-    int fence_fails;     /* fences in a row that failed */
-    int64_t fence_ms;    /* the next fence is not tried before */
-    int forced;          /* put there by force although not healthy; or GROUP_NOBODY */
-    uint32_t forced_failed;  /* probes that had failed there by then, a bit each */
-    uint32_t forced_unasked; /* probes that have not answered since a restart */
-    int64_t rest_until_ms;   /* no failback before: the last planned move came to nothing */
+    bool rules_new;         /* a new policy was loaded; the next event ends GROUP_BLOCKED_POLICY */
+    int blocked_node;       /* UNCONFIRMED: the node that may still run. ASK: the proposed target */
+    int64_t recovery_ms;    /* no stop before this time, after a prerequisite failed on all nodes */
+    int fence_fails;        /* number of consecutive failed fence operations */
+    int64_t fence_ms;       /* earliest time of the next fence attempt */
+    int forced;             /* unhealthy node that an operator forced a move to, or GROUP_NOBODY */
+    uint32_t forced_failed; /* bit set of the probes that had failed before the forced move */
+    uint32_t forced_unprobed;  /* bit set of the forced node's probes without a result yet */
+    int64_t failback_after_ms; /* no failback before this time, after a failed planned move */
     struct group_intent intent;
-    int64_t intent_seq; /* of its record */
+    int64_t intent_seq; /* journal sequence number of the requested move's MOVE_BEGIN record */
     struct group_repair repair;
     struct group_operation operation;
     struct group_move move;
-    bool move_ended; /* in the last call of group_step */
+    bool move_ended; /* a move ended in the last call of group_process_event */
     int steps_max;
     int64_t move_id, seq, recorded_seq;
     int n_moves;
-    int64_t move_ms[GROUP_MOVES_MAX]; /* times of recent unplanned handovers */
+    int64_t move_ms[GROUP_MOVES_MAX]; /* times of recent unplanned failovers */
 
     struct group_alerts alerts;
-    int home;              /* who was Active last; a start that fails does not count */
-    int moved_to;          /* who had the baton last */
-    int64_t moved_ms;      /* since when he has it; INT64_MIN: longer than anybody remembers */
-    int64_t checked_epoch; /* what the check of the invariants saw last */
+    int home;              /* the node that was last Active; a failed start does not count */
+    int moved_to;          /* the most recent owner */
+    int64_t moved_ms;      /* when `moved_to` became the owner; INT64_MIN: unknown */
+    int64_t checked_epoch; /* highest epoch that freeze_group_if_invariant_broken has seen */
     bool shadow;
-    struct group_would *would; /* in shadow only */
+    struct group_would *would; /* NULL except in shadow mode */
     const struct ownership *ownership;
-    struct group_peers *peers; /* NULL: one controller acts on all nodes */
+    struct group_peers *peers; /* NULL unless in peer mode */
     bool fencing_tokens;
-    uint64_t token, own_token;         /* of the last grant, 0: not known; of ours */
-    int64_t grant_seq;                 /* of the record of the last grant */
-    int64_t nodes_epoch;               /* the highest that a node is known to remember */
-    bool token_asked[GROUP_NODES_MAX]; /* the node was asked since the start */
+    uint64_t token, own_token; /* fencing tokens: the current epoch's (0: unknown), and ours */
+    int64_t grant_seq;         /* sequence number of the last GRANT record */
+    int64_t nodes_epoch;       /* highest epoch that a node is known to store */
+    bool token_asked[GROUP_NODES_MAX]; /* the node's fencing token was requested since start-up */
 };
 
-/* ---- Among peers -------------------------------------------------------------------- */
+/* ---- Peer mode ---- */
 
-/* What the keeper of the lease tells a group, and what the group makes of it:
+/* The contract between the lease keeper and a group:
  *
- *   STORE     is told once for every snapshot of the store, in the order of its revisions, read so
- *             that it is not older than the last answer of the store; and again where only `mine`
- *             changed, as when a lease is taken up. One whose epoch is below ours is an old copy of
- *             the store, and believed: it says what the next grant will be made from.
- *   PROVEN    without `by_consent` speaks of our lease, which gives a right to serve only together
- *             with a baton that is bound to it. 0 says that the lease is gone, and with it the
- *             baton: that one is not ours any more, whatever a late snapshot says. The consent of
- *             the others stands until its own end, or until the store names another owner. The
- *             first PROVEN before the first STORE is what the guardian still holds.
- *   GRANT     to this node is made as WORLD_LEASE_ACQUIRE, to another one as WORLD_LEASE_PASS, each
- *             with the epoch of the step + 1; RELEASE with the epoch of the step. FAIL means that
- *             it was not done and will not be; whoever does not know that says UNKNOWN.
+ *   STORE     Sent once for each snapshot of the store, in order of revision, and never older
+ *             than the store's last response. Sent again if only `mine` has changed, as when a
+ *             lease is resumed. A snapshot with an epoch below the group's comes from an old
+ *             copy of the store. It is accepted, because the next grant is based on it.
+ *   PROVEN    Without `by_consent`, describes the local lease, which allows serving only if
+ *             ownership is attached to it. 0 means that lease and ownership are lost, even if a
+ *             late snapshot disagrees. The peers' consent lasts until it expires, or until the
+ *             store names another owner. A first PROVEN before the first STORE carries the
+ *             guardian's remaining deadline.
+ *   GRANT     Executed as WORLD_LEASE_ACQUIRE for this node and as WORLD_LEASE_PASS for another,
+ *             with the step's epoch + 1; RELEASE uses the step's epoch. FAIL means that the
+ *             transaction was not and will not be applied; otherwise the outcome is UNKNOWN.
  *
- * A node whose Baton asked to pass or release the baton and got no answer starts nothing with that
- * epoch any more, even if the store goes on naming it: the transaction may still arrive. It
- * gives the baton up until the store has confirmed it. */
+ * If a request to pass or release ownership gets no response, the node starts nothing in that epoch
+ * any more, even if the store still names it, because the transaction may yet be applied. The node
+ * repeats the release until the store confirms it. */
 
 struct group_member_probe {
     char name[GROUP_NAME_MAX];
@@ -414,34 +411,34 @@ struct group_member_probe {
 
 /* The active node asks the target of a move whether it will take over (GROUP_STEP_PREPARE). */
 struct group_prepare_request {
-    int64_t id; /* 0: there is no request */
+    int64_t id; /* ID of the takeover request; 0: there is none */
     char target[GROUP_NAME_MAX];
 };
 
 struct group_prepare_reply {
-    int64_t id;                   /* of the request; 0: there is no reply */
-    char refusal[GROUP_TEXT_MAX]; /* the reason; "": the target agrees */
+    int64_t id;                   /* ID of the takeover request answered; 0: there is no reply */
+    char refusal[GROUP_TEXT_MAX]; /* why the target refuses the move; "": it agrees */
 };
 
-/* What the Baton of a node says of it, published by each for the others when it changes. */
+/* The state that each peer publishes about its own node whenever that state changes. */
 struct group_member {
-    int64_t reported_wall_ms; /* by its own clock; counters and measurements are of that moment */
+    int64_t reported_wall_ms; /* time of the report and its measurements, by the peer's clock */
     enum fsm_state state;
     enum group_answer running, healthy;
-    bool may_run;          /* a resource was started or seen on it, and no stop has cleared it */
-    uint32_t belief_scope; /* see struct group_node; 0 if it may run */
-    bool has_listener;     /* see struct group_status; `status_why` names it */
+    bool may_run;          /* a resource was started or seen on the node, and no stop followed */
+    uint32_t belief_scope; /* number of resources proven stopped; 0 if `may_run` is set */
+    bool has_listener;     /* a foreign process is on a resource's port; see `status_why` */
     char state_why[GROUP_TEXT_MAX], health_why[GROUP_TEXT_MAX], status_why[GROUP_TEXT_MAX / 2];
-    bool rests; /* it takes no baton now: starts there failed a moment ago, it is in maintenance, or
-                   has another configuration */
-    int blocked;                                        /* enum group_blocked of its Baton */
-    uint64_t policy;                                    /* digest: all Batons should run the same */
-    char maintenance[GROUP_TEXT_MAX];                   /* see struct group_node */
-    int64_t maintenance_since_ms, maintenance_until_ms; /* wall times */
+    /* the node declines ownership: recent failed start, maintenance or other configuration */
+    bool unavailable;
+    int blocked;                      /* enum group_blocked of the peer */
+    uint64_t policy;                  /* hash of the policy; should be equal on all peers */
+    char maintenance[GROUP_TEXT_MAX]; /* who began the maintenance, and why; "": none */
+    int64_t maintenance_since_ms, maintenance_until_ms; /* wall times in ms since 1970 */
     struct group_prepare_request request;
     struct group_prepare_reply reply;
-    uint8_t resource[GROUP_RESOURCES_MAX]; /* enum group_resource_state, in the order of the list */
-    char resource_detail[GROUP_TEXT_MAX / 2]; /* see controller_unsettled_resource */
+    uint8_t resource[GROUP_RESOURCES_MAX];    /* enum group_resource_state of each resource */
+    char resource_detail[GROUP_TEXT_MAX / 2]; /* status text of a resource that is not settled */
     struct group_start_failure start_failure;
     int n_probes;
     struct group_member_probe probe[GROUP_PROBES_MAX];

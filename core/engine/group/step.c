@@ -1,30 +1,27 @@
-/* The current step of the operation: recorded, run, ended, tried again.
+/* Records, runs and retries the current step of an operation.
  *
  *   PENDING → RECORDING → RUNNING → DONE | FAILED | SKIPPED
  *                ↑           ↓
- *                └────── RESTING
- */
+ *                └────── RESTING */
 #include "internal.h"
 
-#define DEFAULT_TIMEOUT_MS    300000 /* of a resource that has none */
-#define OWN_TIMEOUT_MARGIN_MS 2000   /* lets systemd or Windows report their own timeout */
+#define DEFAULT_TIMEOUT_MS    300000 /* start or stop timeout of a resource without its own */
+#define OWN_TIMEOUT_MARGIN_MS 2000   /* lets systemd or Windows report their timeout first */
 #define FAILOVER_STOP_MS      60000
 #define KILL_MS               10000
-#define SHARE_MS              30000 /* for a step that writes to the share */
-#define RETRY_MS              1000  /* between two attempts of a start */
-#define QUICK_FAILURE_MS      10000 /* a start that fails later is not tried again */
-#define FIRST_LOGIN_MS        35000 /* before a node is fenced that Baton has never reached */
-#define NO_STATUS_MS          10000 /* before a node is fenced that answers only probes */
+#define SHARE_MS              30000 /* timeout of a step that writes to shared storage */
+#define RETRY_MS              1000  /* delay between two attempts of a start */
+#define QUICK_FAILURE_MS      10000 /* a start that fails after this time is not retried */
+#define FIRST_LOGIN_MS        35000 /* delay before fencing a node that was never reached */
+#define NO_STATUS_MS          10000 /* delay before fencing a node that answers only probes */
 
-/* ---- Times ---- */
-
-static int64_t own_timeout_ms(int64_t reported_ms)
+static int64_t add_margin_to_resource_timeout(int64_t reported_ms)
 {
     return reported_ms > 0 ? reported_ms + OWN_TIMEOUT_MARGIN_MS : DEFAULT_TIMEOUT_MS;
 }
 
-/* Each timeout doubles the time of the next start. A service has the same data on all nodes, so it
- * counts those of the others too. */
+/* Returns the start timeout of a resource, which doubles after each timeout. For a service,
+ * timeouts on other nodes count too, because all nodes use the same data. */
 int64_t step_start_timeout_ms(const struct group *g, int node, int resource)
 {
     int64_t ms = g->rules.resource[resource].start_timeout_ms;
@@ -34,13 +31,16 @@ int64_t step_start_timeout_ms(const struct group *g, int node, int resource)
         timeouts +=
             i == node || !g->rules.resource[resource].address ? g->node[i].start_timeouts : 0;
     }
-    ms = ms > 0 ? ms : own_timeout_ms(g->node[node].resource[resource].status.start_timeout_ms);
-    return blocked_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);
+    ms = ms > 0 ? ms
+                : add_margin_to_resource_timeout(
+                      g->node[node].resource[resource].status.start_timeout_ms);
+    return compute_exponential_backoff_ms(ms, 2, timeouts + 1, GROUP_DAY_MS);
 }
 
-static int64_t stop_timeout_ms(const struct group *g, int node, int resource)
+static int64_t get_stop_timeout_ms(const struct group *g, int node, int resource)
 {
-    int64_t ms = own_timeout_ms(g->node[node].resource[resource].status.stop_timeout_ms);
+    int64_t ms =
+        add_margin_to_resource_timeout(g->node[node].resource[resource].status.stop_timeout_ms);
 
     if (g->operation.kill_after_ms > 0) {
         return g->operation.kill_after_ms;
@@ -48,11 +48,12 @@ static int64_t stop_timeout_ms(const struct group *g, int node, int resource)
     if (g->rules.resource[resource].stop_timeout_ms > 0) {
         return g->rules.resource[resource].stop_timeout_ms;
     }
-    return ms < FAILOVER_STOP_MS || (intent_is_planned(g) && node == g->owner) ? ms
-                                                                               : FAILOVER_STOP_MS;
+    return ms < FAILOVER_STOP_MS || (intent_is_planned_move(g) && node == g->owner)
+               ? ms
+               : FAILOVER_STOP_MS;
 }
 
-static const struct group_action_rules *find_action(
+static const struct group_action_rules *find_fence_or_remediation_rules(
     const struct group *g, enum group_step_kind kind, int action)
 {
     return kind == GROUP_STEP_FENCE         ? &g->rules.fence[action]
@@ -60,14 +61,14 @@ static const struct group_action_rules *find_action(
                                             : NULL;
 }
 
-static int64_t timeout_of(const struct group *g, const struct group_step_state *step)
+static int64_t get_step_timeout_ms(const struct group *g, const struct group_step_state *step)
 {
     switch (step->kind) {
     case GROUP_STEP_START:
         return g->operation.start_ms > 0 ? g->operation.start_ms
                                          : step_start_timeout_ms(g, step->node, step->action);
     case GROUP_STEP_STOP:
-        return stop_timeout_ms(g, step->node, step->action);
+        return get_stop_timeout_ms(g, step->node, step->action);
     case GROUP_STEP_KILL:
         return KILL_MS;
     case GROUP_STEP_SYNC:
@@ -79,43 +80,44 @@ static int64_t timeout_of(const struct group *g, const struct group_step_state *
         return GROUP_PREPARE_MS;
     case GROUP_STEP_FENCE:
     case GROUP_STEP_REMEDIATION:
-        return find_action(g, step->kind, step->action)->deadline_ms;
+        return find_fence_or_remediation_rules(g, step->kind, step->action)->deadline_ms;
     default:
         return g->rules.status_deadline_ms;
     }
 }
 
-int group_step_attempts(const struct group *group, enum group_step_kind kind, int action)
+int group_step_max_attempts(const struct group *group, enum group_step_kind kind, int action)
 {
-    const struct group_action_rules *rules = find_action(group, kind, action);
+    const struct group_action_rules *rules = find_fence_or_remediation_rules(group, kind, action);
 
     return rules != NULL              ? rules->attempts
            : kind == GROUP_STEP_START ? group->rules.start_attempts
                                       : 1;
 }
 
-bool step_timed_out(const struct group *g)
+bool step_has_timed_out(const struct group *g)
 {
     return g->now_ms >= g->operation.step.due_ms;
 }
 
-/* A silent node is not fenced before then: a snapshot or a live migration takes a second or two. */
-static int64_t earliest_fence_ms(const struct group *g, int node)
+/* Returns the earliest time to fence an unresponsive node. The delay tolerates a VM snapshot or
+ * live migration, which takes a second or two. */
+static int64_t get_earliest_fence_ms(const struct group *g, int node)
 {
     const struct group_node *n = &g->node[node];
-    int64_t no_status_ms = node_unseen_ms(g, node) + NO_STATUS_MS;
+    int64_t no_status_ms = node_unreachable_since_ms(g, node) + NO_STATUS_MS;
     int64_t silent_ms = n->heard_ms + GROUP_SILENT_MS;
 
     if (n->belief == GROUP_NO_RECORD && g->now_ms < g->born_ms + FIRST_LOGIN_MS) {
         return g->born_ms + FIRST_LOGIN_MS;
     }
-    if (facts_stuck(g, node) || n->heard_ms == 0 || g->intent.fences) {
+    if (facts_is_in_failed_stop_backoff(g, node) || n->heard_ms == 0 || g->intent.fences) {
         return 0;
     }
     return n->running == GROUP_UNSURE && no_status_ms < silent_ms ? no_status_ms : silent_ms;
 }
 
-int64_t step_wake_ms(const struct group *g)
+int64_t step_next_wakeup_ms(const struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
 
@@ -123,30 +125,28 @@ int64_t step_wake_ms(const struct group *g)
         return GROUP_NEVER_MS;
     }
     if (step->status == GROUP_STEP_PENDING) {
-        return step->kind == GROUP_STEP_FENCE ? earliest_fence_ms(g, step->node) : 0;
+        return step->kind == GROUP_STEP_FENCE ? get_earliest_fence_ms(g, step->node) : 0;
     }
     return step->due_ms + (step->status == GROUP_STEP_RUNNING ? GROUP_LATE_MS : 0);
 }
 
-/* ---- Records ---- */
-
-static struct group_record *record_step(
+static struct group_record *add_step_journal_record(
     struct group *g, struct group_effects *fx, enum group_record_kind kind, const char *text)
 {
     const struct group_step_state *step = &g->operation.step;
-    struct group_record *record = effects_record(g, fx, kind, text);
+    struct group_record *record = effects_add_journal_record(g, fx, kind, text);
 
-    record->step = move_show_step(g, kind == GROUP_REC_STEP_BEGIN && step->attempt == 1);
+    record->step = move_store_current_step(g, kind == GROUP_REC_STEP_BEGIN && step->attempt == 1);
     record->move_id = record->step >= 0 ? g->move.id : 0;
     record->move_kind = (int)g->move.kind;
     record->node = step->node;
     record->step_kind = step->kind;
     record->attempt = step->attempt;
-    group_step_words(g, step->kind, step->action, record->name, sizeof record->name);
+    group_format_step(g, step->kind, step->action, record->name, sizeof record->name);
     return record;
 }
 
-bool step_starts_resource(const struct group *g)
+bool step_is_starting_resource(const struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
 
@@ -154,9 +154,10 @@ bool step_starts_resource(const struct group *g)
                                               !g->rules.remediation[step->action].requirement);
 }
 
-/* The active node is not stopped before the journal has shown that a start could follow. A lease
- * that is passed on is recorded by the store, but a restart must know that the move had begun. */
-static bool needs_journal(const struct group *g, const struct group_step_state *step)
+/* Returns true if the step must wait until its record is on disk. The active node is not stopped
+ * unless the journal works, since a start needs it. Before ownership is passed to a peer, only the
+ * move's record is needed, so that a restart knows of the move. */
+static bool must_wait_for_journal(const struct group *g, const struct group_step_state *step)
 {
     switch (step->kind) {
     case GROUP_STEP_STATUS:
@@ -172,34 +173,36 @@ static bool needs_journal(const struct group *g, const struct group_step_state *
     }
 }
 
-static void begin_attempt(struct group *g, struct group_effects *fx)
+static void begin_step_attempt(struct group *g, struct group_effects *fx)
 {
     struct group_operation *op = &g->operation;
     struct group_step_state *step = &op->step;
 
     step->attempt++;
     step->began_ms = step->ended_ms = g->now_ms;
-    if (step->kind == GROUP_STEP_GRANT && g->shadow && operation_is(g, DECISION_START)) {
-        operation_abort(g, fx, "nothing had to be stopped; the grant is left out");
+    if (step->kind == GROUP_STEP_GRANT && g->shadow && operation_has_kind(g, DECISION_START)) {
+        operation_abort(
+            g, fx,
+            "nothing had to be stopped; shadow mode only observes, and makes no node the owner");
         return;
     }
     if (step->kind == GROUP_STEP_GRANT && g->ownership->grant_at_once(g, fx)) {
         step->status = GROUP_STEP_DONE;
-        move_show_step(g, true);
-        operation_continue(g, fx, GROUP_OK);
+        move_store_current_step(g, true);
+        operation_on_step_ended(g, fx, GROUP_OK);
         return;
     }
-    if (step_starts_resource(g) && !g->shadow) {
-        belief_update(g, fx, step->node, EVIDENCE_START);
+    if (step_is_starting_resource(g) && !g->shadow) {
+        belief_update_stopped_or_running(g, fx, step->node, EVIDENCE_START);
     }
     step->status = GROUP_STEP_RECORDING;
-    record_step(
+    add_step_journal_record(
         g, fx, GROUP_REC_STEP_BEGIN, step->kind == GROUP_STEP_KILL ? op->error : op->row->why)
         ->row = op->row->id;
     step->record_seq = g->seq;
 }
 
-static void end_attempt(
+static void end_step_attempt(
     struct group *g, struct group_effects *fx, enum group_step_status status,
     enum group_outcome outcome, const char *detail)
 {
@@ -208,24 +211,23 @@ static void end_attempt(
     step->status = status;
     step->ended_ms = g->now_ms;
     SET_TEXT(step->detail, detail);
-    record_step(g, fx, GROUP_REC_STEP_END, detail)->outcome = (int)outcome;
+    add_step_journal_record(g, fx, GROUP_REC_STEP_END, detail)->outcome = (int)outcome;
 }
 
-/* ---- Running ---- */
-
-static void send_effect(struct group *g, struct group_effects *fx, enum group_effect_kind kind)
+static void queue_step_run_or_cancel(
+    struct group *g, struct group_effects *fx, enum group_effect_kind kind)
 {
     const struct group_step_state *step = &g->operation.step;
     struct group_step_ref ref = {
-        step->record_seq, g->epoch, move_show_step(g, false), step->attempt};
+        step->record_seq, g->epoch, move_store_current_step(g, false), step->attempt};
 
-    effects_run(fx, kind, &ref, step);
+    effects_add_step_request(fx, kind, &ref, step);
 }
 
 static void skip_step(struct group *g, struct group_effects *fx, const char *why)
 {
-    end_attempt(g, fx, GROUP_STEP_SKIPPED, GROUP_UNKNOWN, why);
-    operation_continue(g, fx, GROUP_UNKNOWN);
+    end_step_attempt(g, fx, GROUP_STEP_SKIPPED, GROUP_UNKNOWN, why);
+    operation_on_step_ended(g, fx, GROUP_UNKNOWN);
 }
 
 static void run_step(struct group *g, struct group_effects *fx)
@@ -239,30 +241,32 @@ static void run_step(struct group *g, struct group_effects *fx)
     }
     step->status = GROUP_STEP_RUNNING;
     step->began_ms = g->now_ms;
-    step->due_ms = g->now_ms + timeout_of(g, step);
-    send_effect(g, fx, GROUP_DO_RUN);
+    step->due_ms = g->now_ms + get_step_timeout_ms(g, step);
+    queue_step_run_or_cancel(g, fx, GROUP_DO_RUN);
 }
 
-/* After a failed start the node's rests take the place of further attempts. */
-static bool is_tried_again(const struct group *g, enum group_outcome outcome)
+/* Returns true if the step gets another attempt. A node with an earlier failed start gets no
+ * immediate retry, because its back-off applies instead. */
+static bool should_retry_step(const struct group *g, enum group_outcome outcome)
 {
     const struct group_step_state *step = &g->operation.step;
 
     return outcome != GROUP_OK &&
-           step->attempt < group_step_attempts(g, step->kind, step->action) &&
+           step->attempt < group_step_max_attempts(g, step->kind, step->action) &&
            (step->kind != GROUP_STEP_START ||
-            (outcome == GROUP_FAIL && g->node[step->node].start_fails == 0 && !step_timed_out(g) &&
-             g->now_ms - step->began_ms < QUICK_FAILURE_MS));
+            (outcome == GROUP_FAIL && g->node[step->node].start_fails == 0 &&
+             !step_has_timed_out(g) && g->now_ms - step->began_ms < QUICK_FAILURE_MS));
 }
 
-/* A timeout is a failure if the node answers status checks. Otherwise the result is not known. */
-static void read_outcome(
+/* Retries or ends the step. A timeout is a failure only if the node answers status checks. */
+static void handle_step_outcome(
     struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *detail)
 {
     struct group_step_state *step = &g->operation.step;
-    const struct group_action_rules *action = find_action(g, step->kind, step->action);
+    const struct group_action_rules *action =
+        find_fence_or_remediation_rules(g, step->kind, step->action);
 
-    if (outcome != GROUP_OK && step_timed_out(g) &&
+    if (outcome != GROUP_OK && step_has_timed_out(g) &&
         (step->kind == GROUP_STEP_START || step->kind == GROUP_STEP_STOP ||
          step->kind == GROUP_STEP_KILL || step->kind == GROUP_STEP_SYNC)) {
         outcome = g->node[step->node].running != GROUP_UNSURE || g->operation.kill_after_ms > 0
@@ -273,41 +277,42 @@ static void read_outcome(
         outcome = GROUP_UNKNOWN;
         detail = "the answer came too late, or the etcd lease could not be renewed";
     }
-    if (is_tried_again(g, outcome)) {
+    if (should_retry_step(g, outcome)) {
         step->due_ms = g->now_ms + (action != NULL ? action->retry_ms : RETRY_MS);
-        end_attempt(g, fx, GROUP_STEP_RESTING, outcome, detail);
+        end_step_attempt(g, fx, GROUP_STEP_RESTING, outcome, detail);
     } else {
-        end_attempt(
+        end_step_attempt(
             g, fx, outcome == GROUP_OK ? GROUP_STEP_DONE : GROUP_STEP_FAILED, outcome, detail);
-        operation_continue(g, fx, outcome);
+        operation_on_step_ended(g, fx, outcome);
     }
 }
 
-static void read_status(
+static void handle_status_outcome(
     struct group *g, struct group_effects *fx, const struct group_status *status,
     const char *detail)
 {
-    belief_read_status(g, fx, g->operation.step.node, status, g->operation.step.began_ms, detail);
-    read_outcome(g, fx, status != NULL ? GROUP_OK : GROUP_UNKNOWN, detail);
+    belief_apply_status_check(
+        g, fx, g->operation.step.node, status, g->operation.step.began_ms, detail);
+    handle_step_outcome(g, fx, status != NULL ? GROUP_OK : GROUP_UNKNOWN, detail);
 }
 
-void step_ended(struct group *g, struct group_effects *fx, const struct group_event *ev)
+void step_handle_result(struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     const struct group_step_state *step = &g->operation.step;
     const char *detail = ev->u.step_ended.detail;
 
     if (g->operation.row == NULL || step->status != GROUP_STEP_RUNNING ||
         step->record_seq != ev->u.step_ended.ref.seq) {
-        effects_notice(
+        effects_add_notice(
             fx, GROUP_NOTICE_STALE, GROUP_NOBODY,
             "the late result of a step of epoch %lld was dropped: %s",
             (long long)ev->u.step_ended.ref.epoch, detail);
     } else if (step->kind == GROUP_STEP_STATUS) {
-        read_status(g, fx, ev->u.step_ended.status, detail);
+        handle_status_outcome(g, fx, ev->u.step_ended.status, detail);
     } else if (g->shadow && ev->u.step_ended.shadowed) {
         skip_step(g, fx, detail);
     } else {
-        read_outcome(g, fx, ev->u.step_ended.outcome, detail);
+        handle_step_outcome(g, fx, ev->u.step_ended.outcome, detail);
     }
 }
 
@@ -316,24 +321,24 @@ void step_cancel(struct group *g, struct group_effects *fx, const char *why)
     enum group_step_status status = g->operation.step.status;
 
     if (status == GROUP_STEP_RUNNING) {
-        send_effect(g, fx, GROUP_DO_CANCEL);
+        queue_step_run_or_cancel(g, fx, GROUP_DO_CANCEL);
     }
     if (status == GROUP_STEP_RUNNING || status == GROUP_STEP_RECORDING) {
-        end_attempt(g, fx, GROUP_STEP_SKIPPED, GROUP_UNKNOWN, why);
+        end_step_attempt(g, fx, GROUP_STEP_SKIPPED, GROUP_UNKNOWN, why);
     }
 }
 
-static void give_up_step(struct group *g, struct group_effects *fx)
+static void handle_step_timeout(struct group *g, struct group_effects *fx)
 {
     const struct group_step_state *step = &g->operation.step;
     char detail[GROUP_TEXT_MAX];
 
-    send_effect(g, fx, GROUP_DO_CANCEL);
+    queue_step_run_or_cancel(g, fx, GROUP_DO_CANCEL);
     FORMAT_TEXT(detail, "timed out after %lld ms", (long long)(step->due_ms - step->began_ms));
     if (step->kind == GROUP_STEP_STATUS) {
-        read_status(g, fx, NULL, detail);
+        handle_status_outcome(g, fx, NULL, detail);
     } else {
-        read_outcome(g, fx, GROUP_UNKNOWN, detail);
+        handle_step_outcome(g, fx, GROUP_UNKNOWN, detail);
     }
 }
 
@@ -342,19 +347,19 @@ bool step_advance(struct group *g, struct group_effects *fx)
     const struct group_step_state *step = &g->operation.step;
 
     if (step->status == GROUP_STEP_RECORDING) {
-        if (g->recorded_seq < step->record_seq && needs_journal(g, step)) {
+        if (g->recorded_seq < step->record_seq && must_wait_for_journal(g, step)) {
             return false;
         }
         run_step(g, fx);
         return step->status != GROUP_STEP_RUNNING;
     }
-    if (g->now_ms < step_wake_ms(g)) {
+    if (g->now_ms < step_next_wakeup_ms(g)) {
         return false;
     }
     if (step->status == GROUP_STEP_RUNNING) {
-        give_up_step(g, fx);
+        handle_step_timeout(g, fx);
     } else {
-        begin_attempt(g, fx);
+        begin_step_attempt(g, fx);
     }
     return true;
 }

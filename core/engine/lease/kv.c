@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define AT_ONCE 8 /* steps and pairs for which room is made */
+#define GROW_BY 8 /* growth of the arrays of transaction steps and key-value pairs */
 
 struct kv_value *kv_value_new(enum kv_kind kind, const void *bytes, size_t size)
 {
@@ -17,24 +17,24 @@ struct kv_value *kv_value_new(enum kv_kind kind, const void *bytes, size_t size)
     return value;
 }
 
-struct kv_value *kv_text(const char *text)
+struct kv_value *kv_value_from_text(const char *text)
 {
     return kv_value_new(KV_TEXT, text, strlen(text) + 1);
 }
 
-void kv_value_drop(struct kv_value *value)
+void kv_value_unref(struct kv_value *value)
 {
     if (value != NULL && --value->refs == 0) {
         memory_free(value);
     }
 }
 
-const void *kv_as(const struct kv_value *value, enum kv_kind kind)
+const void *kv_value_get_if_kind(const struct kv_value *value, enum kv_kind kind)
 {
     return value != NULL && value->kind == kind ? value->bytes : NULL;
 }
 
-/* Returns the new end of `key`, which has room for KV_KEY_MAX. */
+/* Appends `part` to `key`, a buffer of KV_KEY_MAX bytes, and returns the new length. */
 static size_t append_to_key(char *key, size_t used, const char *part)
 {
     size_t len = strnlen(part, KV_KEY_MAX - 1 - used);
@@ -47,7 +47,7 @@ static size_t append_to_key(char *key, size_t used, const char *part)
 struct kv_pair *kv_pair_new(
     const char *key, struct kv_value *value, int64_t revision, int64_t lease)
 {
-    struct kv_pair *pair = memory_zeroed(1, sizeof *pair);
+    struct kv_pair *pair = memory_calloc(1, sizeof *pair);
 
     pair->refs = 1;
     pair->revision = revision;
@@ -57,44 +57,44 @@ struct kv_pair *kv_pair_new(
     return pair;
 }
 
-void kv_pair_drop(struct kv_pair *pair)
+void kv_pair_unref(struct kv_pair *pair)
 {
     if (--pair->refs == 0) {
-        kv_value_drop(pair->value);
+        kv_value_unref(pair->value);
         memory_free(pair);
     }
 }
 
 struct kv_call *kv_call_new(enum kv_call_kind kind)
 {
-    struct kv_call *call = memory_zeroed(1, sizeof *call);
+    struct kv_call *call = memory_calloc(1, sizeof *call);
 
     call->refs = 1;
     call->kind = kind;
     return call;
 }
 
-void kv_call_drop(struct kv_call *call)
+void kv_call_unref(struct kv_call *call)
 {
     if (call == NULL || --call->refs > 0) {
         return;
     }
     for (int i = 0; i < call->n_steps; i++) {
-        kv_value_drop(call->step[i].value);
+        kv_value_unref(call->step[i].value);
     }
     memory_free(call->step);
     memory_free(call);
 }
 
-void kv_add_parts(
+void kv_add_transaction_step(
     struct kv_call *call, enum kv_op op, int64_t number, struct kv_value *value,
     const char *const *parts)
 {
     struct kv_step *step;
     size_t used = 0;
 
-    if (call->n_steps % AT_ONCE == 0) {
-        call->step = memory_resize(call->step, (size_t)(call->n_steps + AT_ONCE) * sizeof *step);
+    if (call->n_steps % GROW_BY == 0) {
+        call->step = memory_resize(call->step, (size_t)(call->n_steps + GROW_BY) * sizeof *step);
     }
     step = &call->step[call->n_steps++];
     step->op = op;
@@ -105,16 +105,16 @@ void kv_add_parts(
     }
 }
 
-bool kv_writes(const struct kv_call *call)
+bool kv_call_is_write(const struct kv_call *call)
 {
     return call->kind != KV_READ && call->kind != KV_WATCH;
 }
 
-void kv_answer_add(struct kv_answer *answer, struct kv_pair *pair)
+void kv_answer_append_pair(struct kv_answer *answer, struct kv_pair *pair)
 {
-    if (answer->n_pairs % AT_ONCE == 0) {
+    if (answer->n_pairs % GROW_BY == 0) {
         answer->pair = memory_resize(
-            answer->pair, (size_t)(answer->n_pairs + AT_ONCE) * sizeof(struct kv_pair *));
+            answer->pair, (size_t)(answer->n_pairs + GROW_BY) * sizeof(struct kv_pair *));
     }
     answer->pair[answer->n_pairs++] = pair;
 }
@@ -122,13 +122,13 @@ void kv_answer_add(struct kv_answer *answer, struct kv_pair *pair)
 void kv_answer_fini(struct kv_answer *answer)
 {
     for (int i = 0; i < answer->n_pairs; i++) {
-        kv_pair_drop(answer->pair[i]);
+        kv_pair_unref(answer->pair[i]);
     }
     memory_free(answer->pair);
     *answer = (struct kv_answer){0};
 }
 
-const char *kv_below(const char *key, const char *prefix)
+const char *kv_strip_prefix(const char *key, const char *prefix)
 {
     size_t len = strlen(prefix);
 

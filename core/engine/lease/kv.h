@@ -1,12 +1,11 @@
-/* The lease store as keys and values: all that a world has to offer of it (WORLD_STORE).
+/* The interface of the key-value store that holds the leases (WORLD_STORE).
  *
- * It is the part of etcd's interface that Baton uses (rpc.proto, 3.4): linearizable reads,
- * transactions, leases and a watch. Every change has a higher revision than the one before. A key
- * that is bound to a lease goes when the lease does. What the keys mean is lease/protocol's.
+ * This is the subset of etcd's API (rpc.proto, 3.4) that Baton uses: linearizable reads,
+ * transactions, leases and a watch. Every change has a higher revision than the previous one. A key
+ * that is bound to a lease is deleted when the lease expires. lease/protocol defines the keys.
  *
- * Keys are relative to the configured prefix. Values are structs here; lease/etcd writes them as
- * JSON. Values, pairs and calls are shared by counting references, and don't change once shared.
- */
+ * Keys are relative to the configured prefix. Values are structs here; live/etcd encodes them as
+ * JSON. Values, pairs and calls are reference-counted, and immutable once shared. */
 #ifndef BATON_ENGINE_LEASE_KV_H
 #define BATON_ENGINE_LEASE_KV_H
 
@@ -16,19 +15,17 @@
 
 #define KV_KEY_MAX 160
 
-/* ---- Values ------------------------------------------------------------------------------- */
-
 enum kv_kind {
     KV_TEXT = 0,
-    KV_BATON,      /* struct kv_baton */
-    KV_MEMBER,     /* struct group_member */
-    KV_PAUSE,      /* struct kv_pause */
-    KV_COMMAND,    /* struct kv_command */
-    KV_ANSWER,     /* struct lease_answer */
-    KV_UNREADABLE, /* a text that says why */
+    KV_OWNER,
+    KV_MEMBER, /* a node's published state (struct group_member) */
+    KV_PAUSE,
+    KV_COMMAND,
+    KV_ANSWER,     /* the result of a forwarded command (struct lease_answer) */
+    KV_UNREADABLE, /* a value that can't be parsed; holds the error message */
 };
 
-struct kv_baton {
+struct kv_owner {
     char owner[GROUP_NAME_MAX];
     int64_t epoch;
     enum group_move_kind how;
@@ -42,62 +39,59 @@ struct kv_pause {
 };
 
 struct kv_command {
-    struct forwarded_command command; /* without its id and its node */
-    char node[GROUP_NAME_MAX];        /* "": none */
-    uint64_t nonce;                   /* by which its sender knows it again */
+    struct forwarded_command command;
+    char node[GROUP_NAME_MAX]; /* name of the target node; "": none */
+    uint64_t nonce;            /* lets the sender recognise its own command */
 };
 
 struct kv_value {
     int refs;
     enum kv_kind kind;
-    uint64_t digest; /* for the simulator to keep; 0: not made yet */
+    uint64_t digest; /* hash cached by the simulator; 0: not computed yet */
     _Alignas(int64_t) char bytes[];
 };
 
-/* A copy of `bytes`, or of `text`, with one reference. */
+/* Return a new value with a copy of `bytes` or `text`, and a reference count of 1. */
 struct kv_value *kv_value_new(enum kv_kind kind, const void *bytes, size_t size);
-struct kv_value *kv_text(const char *text);
-void kv_value_drop(struct kv_value *value); /* NULL is fine */
+struct kv_value *kv_value_from_text(const char *text);
+void kv_value_unref(struct kv_value *value); /* releases a reference; accepts NULL */
 
-/* What it holds, if it is of that kind; else NULL. `value` may be NULL. */
-const void *kv_as(const struct kv_value *value, enum kv_kind kind);
+/* Returns the value's content, or NULL if `value` is NULL or of another kind. */
+const void *kv_value_get_if_kind(const struct kv_value *value, enum kv_kind kind);
 
 struct kv_pair {
     int refs;
-    int64_t revision, lease; /* of its last change; 0: it is bound to none */
-    struct kv_value *value;  /* NULL: not read */
+    int64_t revision, lease; /* etcd revision of the key's last change; its lease id, or 0 */
+    struct kv_value *value;  /* NULL: the value was not read */
     char key[KV_KEY_MAX];
 };
 
-/* Takes the reference to `value`. A key that is too long is cut. */
+/* Creates a pair, and takes over the reference to `value`. An overlong key is truncated. */
 struct kv_pair *kv_pair_new(
     const char *key, struct kv_value *value, int64_t revision, int64_t lease);
-void kv_pair_drop(struct kv_pair *pair);
-
-/* ---- Calls -------------------------------------------------------------------------------- */
+void kv_pair_unref(struct kv_pair *pair);
 
 enum kv_call_kind {
-    KV_READ = 0,    /* its one step */
-    KV_TRANSACTION, /* if all its conditions hold, its other steps, at one revision */
-    KV_GRANT,       /* make `lease`, which lives for `ttl_ms`, rounded up to seconds */
-    KV_KEEP_ALIVE,  /* give `lease` its whole time again */
+    KV_READ = 0,    /* reads one key, or all keys with a prefix */
+    KV_TRANSACTION, /* executes its writes and reads atomically if all conditions hold */
+    KV_GRANT,       /* creates `lease` with `ttl_ms`, rounded up to seconds */
+    KV_KEEP_ALIVE,  /* resets `lease` to its full TTL */
     KV_REVOKE,
-    KV_WATCH, /* answers when a key that begins as its one step's has changed after revision
-                 `number` */
+    KV_WATCH, /* completes when a key under a prefix changes after revision `number` */
 };
 
 enum kv_op {
     KV_IF_ABSENT = 0,
-    KV_IF_REVISION,  /* it was changed last at `number`; 0: it is absent */
-    KV_IF_UNCHANGED, /* not after `number` */
-    KV_IF_LEASE,     /* it is bound to `number` */
+    KV_IF_REVISION,  /* the key last changed at revision `number`; 0: the key is absent */
+    KV_IF_UNCHANGED, /* the key has not changed after revision `number` */
+    KV_IF_LEASE,     /* the key is bound to the lease `number` */
     KV_IF_TEXT,
-    KV_PUT,    /* bound to the lease `number`; 0: to none */
-    KV_REBIND, /* likewise, and its value stays */
+    KV_PUT,    /* writes the key, bound to the lease `number`; 0: no lease */
+    KV_REBIND, /* binds the key to the lease `number`, and keeps its value */
     KV_DELETE,
     KV_GET,
-    KV_GET_ALL,      /* that begin with `key`, which ends in '/' */
-    KV_ELSE_GET_ALL, /* the same, and the only step if a condition does not hold */
+    KV_GET_ALL,      /* reads all keys with the prefix `key`, which ends in '/' */
+    KV_ELSE_GET_ALL, /* like KV_GET_ALL, but executed only if a condition fails */
 };
 
 struct kv_step {
@@ -107,48 +101,47 @@ struct kv_step {
     struct kv_value *value; /* IF_TEXT, PUT */
 };
 
-/* A call may be sent twice, and arrive late: each is made so that this does no harm. */
+/* A request to etcd. Requests may be duplicated or delayed, so each must be idempotent. */
 struct kv_call {
     int refs;
     enum kv_call_kind kind;
     int64_t lease, ttl_ms;
-    bool keys_only; /* values need not be read */
-    bool takes_no;  /* a refusal is its end; else it is sent again until its time is up */
-    char group[GROUP_NAME_MAX + 1]; /* "mail/": the keys below have structs as values; "": none has
-                                     */
+    bool keys_only;        /* values need not be read */
+    bool refusal_is_final; /* don't retry if etcd refuses; otherwise retry until the timeout */
+    char group[GROUP_NAME_MAX + 1]; /* the group's key prefix ("mail/"), or "" */
     int n_steps;
     struct kv_step *step;
 };
 
 struct kv_call *kv_call_new(enum kv_call_kind kind);
-void kv_call_drop(struct kv_call *call); /* NULL is fine */
+void kv_call_unref(struct kv_call *call); /* releases a reference; accepts NULL */
 
-/* One more step, whose key is these parts one after the other. Takes the reference to `value`. */
+/* Adds a condition, read or write to an etcd request. Its key is the concatenated arguments. Takes
+ * over the reference to `value`. */
 #define kv_add(call, op, number, value, ...)                                                       \
-    kv_add_parts(call, op, number, value, (const char *const[]){__VA_ARGS__, NULL})
-void kv_add_parts(
+    kv_add_transaction_step(call, op, number, value, (const char *const[]){__VA_ARGS__, NULL})
+void kv_add_transaction_step(
     struct kv_call *call, enum kv_op op, int64_t number, struct kv_value *value,
     const char *const *parts);
 
-/* Does it change anything? */
-bool kv_writes(const struct kv_call *call);
-
-/* ---- Answers ------------------------------------------------------------------------------ */
+/* Returns true if the request can modify etcd's keys. */
+bool kv_call_is_write(const struct kv_call *call);
 
 struct kv_answer {
-    bool no_lease;    /* the lease that a key was to be bound to is gone; nothing was done */
-    bool done;        /* TRANSACTION: its conditions held */
-    int64_t revision; /* of the store */
-    int64_t term;     /* of the server that answered: it rises with each new leader */
-    int64_t ttl_s;    /* KEEP_ALIVE; 0: the lease is gone */
+    bool no_lease;    /* the lease for a key has expired, so nothing was written */
+    bool done;        /* TRANSACTION: all conditions held */
+    int64_t revision; /* etcd's current revision */
+    int64_t term;     /* Raft term of the replying server; rises with each new leader */
+    int64_t ttl_s;    /* KEEP_ALIVE: remaining TTL; 0: the lease has expired */
     int n_pairs;
-    struct kv_pair **pair; /* all that was read */
+    struct kv_pair **pair; /* all key-value pairs that were read */
 };
 
-void kv_answer_add(struct kv_answer *answer, struct kv_pair *pair); /* takes the reference */
+void kv_answer_append_pair(
+    struct kv_answer *answer, struct kv_pair *pair); /* takes over the reference */
 void kv_answer_fini(struct kv_answer *answer);
 
-/* What follows `prefix` in `key`; NULL if that does not begin so. */
-const char *kv_below(const char *key, const char *prefix);
+/* Returns the rest of `key` after `prefix`, or NULL if `key` does not start with `prefix`. */
+const char *kv_strip_prefix(const char *key, const char *prefix);
 
 #endif

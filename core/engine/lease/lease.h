@@ -1,103 +1,94 @@
-/* The baton as a leased key: what a lease store says, and the times of a lease.
+/* Group ownership as a leased key: the timing of a lease, and a snapshot of the store.
  *
- * With a lease store there is a Baton on every node, and each acts on its own node only. The
- * store holds one key for each group, the baton: it names the owner and the epoch, and is
- * bound to the lease of that owner's Baton. Whoever lets his lease run out has lost it.
+ * In peer mode batond runs on every node, and acts only on its own node. The key-value store has
+ * one owner key for each group. That key names the owner and the epoch, and is bound to the lease
+ * of the owner's batond. A node whose lease expires loses the group.
  *
- * The owner stops by itself before anybody else can start. All its times count from the
- * moment before it sent the last renewal that succeeded, on a clock that runs during
- * suspend (CLOCK_BOOTTIME):
+ * The owner stops by itself before any other node can start. Its deadlines count from just before
+ * it sent the last successful renewal, on a clock that runs during suspend (CLOCK_BOOTTIME):
  *
  *     sent                                                        sent + ttl
  *      |---------- serves ----------|- stop -|- guardian -|- margin -|
  *                                   |        |            from here on nothing may serve
- *                                   |        lease_guard_at_ms: the guardian stops it, hard
- *                                   lease_stop_at_ms: the daemon begins to stop
+ *                                   |        lease_guardian_deadline_ms: forced stop
+ *                                   lease_service_stop_deadline_ms: the daemon begins to stop
  *
- * The store counts from when it received the renewal, which is later, so its end is later
- * still. The margin covers how much the two clocks may differ in rate within a ttl, and a
- * late scheduler. Two renewals must fit in before the stop, so that one may be lost.
+ * The store counts from the arrival of the renewal, so the lease expires later there. The margin
+ * covers clock drift during one ttl, and scheduling delays. Two renewals must fit in before the
+ * stop, so that one may be lost.
  *
- * Pure: no I/O, no clock. The store itself is behind the one door (engine/world.h).
- */
+ * This module does no I/O and reads no clock; the store is reached through engine/world.h. */
 #ifndef BATON_ENGINE_LEASE_LEASE_H
 #define BATON_ENGINE_LEASE_LEASE_H
 
 #include "base/error.h"
 #include "engine/group/group.h"
 
-/* ---- Times --------------------------------------------------------------------------- */
-
-#define LEASE_DRIFT_PPM 500 /* two clocks' rates differ by no more; part of the least margin */
+#define LEASE_DRIFT_PPM 500 /* assumed maximum drift between two clocks; sets the least margin */
 
 struct lease_times {
-    int64_t ttl_ms;      /* of the lease in the store; whole seconds, 2 s to 1 h */
-    int64_t renew_ms;    /* between two renewals */
-    int64_t stop_ms;     /* the daemon's time to stop the service */
-    int64_t guardian_ms; /* the guardian's, after that */
-    int64_t watchdog_ms; /* a hardware watchdog resets the machine so long after it was fed last;
-                            0: there is none */
+    int64_t ttl_ms;      /* TTL of the lease in etcd; whole seconds, 2 s to 1 h */
+    int64_t renew_ms;    /* interval between lease renewals */
+    int64_t stop_ms;     /* time that the daemon gets to stop the service */
+    int64_t guardian_ms; /* time that the guardian gets to stop the service after the daemon */
+    int64_t watchdog_ms; /* hardware watchdog timeout; 0: no watchdog */
     int64_t margin_ms;
 };
 
-/* ttl 10 s, renew 2 s, stop 3 s, guardian 1.5 s, margin 1 s. */
+/* Returns the defaults: ttl 10 s, renew 2 s, stop 3 s, guardian 1.5 s, margin 1 s. */
 struct lease_times lease_times_default(void);
 
-/* Does the ttl hold two renewals, the stop, the guardian's part and the margin? The guardian's
- * part is the longer one of guardian_ms and watchdog_ms. BATON_INVALID with the sum in words:
- * "2 × 2 s renew + 3 s stop + … = 10.5 s, more than the ttl of 10 s". */
+/* Checks that the ttl covers two renewals, the stop, the longer of guardian_ms and watchdog_ms, and
+ * the margin. Otherwise returns BATON_INVALID with a message that shows the sum. */
 enum baton_err lease_check_times(const struct lease_times *times, struct baton_error *error);
 
-/* For a lease whose last good renewal was sent at `sent_ms`. */
-int64_t lease_stop_at_ms(const struct lease_times *times, int64_t sent_ms);
-int64_t lease_guard_at_ms(const struct lease_times *times, int64_t sent_ms);
-int64_t lease_over_at_ms(const struct lease_times *times, int64_t sent_ms);
-/* The other way round: when was the renewal sent that lets a node serve until `stop_at_ms`, or
- * the guardian wait until `guard_at_ms`? */
-int64_t lease_sent_ms(const struct lease_times *times, int64_t stop_at_ms);
-int64_t lease_guard_sent_ms(const struct lease_times *times, int64_t guard_at_ms);
+/* Return the deadlines of a lease whose last successful renewal was sent at `sent_ms`. */
+int64_t lease_service_stop_deadline_ms(const struct lease_times *times, int64_t sent_ms);
+int64_t lease_guardian_deadline_ms(const struct lease_times *times, int64_t sent_ms);
+/* Inverses of lease_service_stop_deadline_ms and lease_guardian_deadline_ms: return the time at
+ * which the renewal for the given deadline was sent. */
+int64_t lease_stop_deadline_to_renewal_ms(const struct lease_times *times, int64_t stop_at_ms);
+int64_t lease_guard_deadline_to_renewal_ms(const struct lease_times *times, int64_t guard_at_ms);
 
-/* How long by our own clock is what another one calls `consent_ms`, at least? Consent lasts so
- * long. */
-int64_t lease_hold_ms(int64_t consent_ms);
+/* Returns how long this node must not take over after it has let a peer serve without etcd for
+ * `consent_ms`: that time plus the maximum clock drift. */
+int64_t lease_no_takeover_period_ms(int64_t consent_ms);
 
-/* ---- What the store says --------------------------------------------------------------- */
-
-/* A command of an operator, made on any node, carried out by the one that can. */
+/* An operator's command that one node has received and the responsible node executes. */
 struct forwarded_command {
-    int64_t id; /* 0: there is none. Rises; the store's revision at which it was put */
+    int64_t id; /* the etcd revision at which the command was written; 0: no command */
     enum group_command command; /* FAILOVER, FAILBACK, MAINTENANCE or MAINTAINED */
-    int node;                   /* or GROUP_NOBODY */
+    int node;                   /* target node, or GROUP_NOBODY */
     bool force;
-    int64_t until_wall_ms; /* as in struct group_event */
+    int64_t until_wall_ms; /* end of a maintenance; see struct group_event */
     char by[GROUP_NAME_MAX], reason[GROUP_TEXT_MAX];
 };
 
-/* What came of a forwarded command. */
+/* The result of a forwarded command. */
 struct lease_answer {
-    int64_t id; /* of the forwarded command; 0: none yet */
+    int64_t id; /* id of the forwarded command; 0: no result yet */
     bool refused;
     char text[GROUP_TEXT_MAX];
 };
 
-/* All that the store says of a group, read at one revision. */
+/* The complete state of a group in etcd, read at one revision. */
 struct store_snapshot {
     int64_t revision;
-    int64_t epoch;            /* of the last grant; 0: there was none */
-    int owner;                /* node, GROUP_NOBODY or GROUP_STRANGER */
-    bool mine;                /* the baton is bound to the lease of the Baton that asks */
-    int64_t granted_at;       /* revision of the baton key: another one is another grant */
-    enum group_move_kind how; /* of the last grant: FAILOVER, FAILBACK, MOVE, START; RESTORE
-                                 where it was taken up on a node that served already */
-    bool passed;              /* the former owner made the grant, in one transaction */
+    int64_t epoch;      /* number of the last ownership grant; 0: never owned */
+    int owner;          /* node, GROUP_NOBODY or GROUP_UNKNOWN_OWNER */
+    bool mine;          /* etcd's owner key is bound to this daemon's lease */
+    int64_t granted_at; /* etcd revision at which the owner got the group */
+    /* How the owner got the group: FAILOVER, FAILBACK, MOVE, START; RESTORE: it already served. */
+    enum group_move_kind how;
+    bool passed; /* the previous owner transferred ownership in one transaction */
     char why[GROUP_TEXT_MAX];
     bool paused;
     char paused_why[GROUP_TEXT_MAX];
     struct forwarded_command forwarded;
     struct lease_answer answer;
-    char left_out[GROUP_TEXT_MAX]; /* keys that could not be read, and why; "": none */
+    char left_out[GROUP_TEXT_MAX]; /* unreadable keys, each with its error; "": none */
     const struct group_member
-        *member[GROUP_NODES_MAX]; /* of each node; NULL: it has no live lease */
+        *member[GROUP_NODES_MAX]; /* state published by each node; NULL: it has no live lease */
 };
 
 #endif

@@ -1,5 +1,4 @@
-/* What there is to know of the group, its nodes and probes: the names, and what each is worth now.
- */
+/* The fields of the group, its nodes and their probes that a policy can read. */
 #include "engine/policy/host.h"
 
 #include <lauxlib.h>
@@ -25,8 +24,8 @@ enum fact {
     F_RUNNING,
     F_STATUS_WHY,
     F_CLEAR,
-    F_WANTED,
-    F_WANTED_WHY,
+    F_REQUESTED_MOVE,
+    F_REQUEST_REASON,
     F_INDEX,
     F_PROBES,
     F_FAILED_PROBES,
@@ -59,122 +58,94 @@ enum fact {
     F_LAST,
 };
 
-/* What each is for the memo; the site's own are constant. */
-static const enum host_what noted_as[] = {
-    [F_STATE] = READ_STATE,
-    [F_STATE_WHY] = READ_STATE_WHY,
-    [F_STATE_FOR] = READ_STATE_AGE,
-    [F_HEALTHY] = READ_HEALTHY,
-    [F_HEALTH_WHY] = READ_HEALTH_WHY,
-    [F_HEALTH_FOR] = READ_HEALTH_AGE,
-    [F_OWNS_GROUP] = READ_OWNER,
-    [F_RUNNING] = READ_RUNNING,
-    [F_STATUS_WHY] = READ_STATUS_WHY,
-    [F_CLEAR] = READ_CLEAR,
-    [F_WANTED] = READ_WANTED,
-    [F_WANTED_WHY] = READ_WANTED,
-    [F_FAILED_PROBES] = READ_FAILED,
-    [F_GROUP_OWNER] = READ_OWNER,
-    [F_EPOCH] = READ_EPOCH,
-    [F_PAUSED] = READ_PAUSED,
-    [F_MOVES] = READ_MOVES,
-    [F_OK] = READ_STATUS,
-    [F_FAILED] = READ_STATUS,
-    [F_UNKNOWN] = READ_STATUS,
-    [F_RESTING] = READ_STATUS,
-    [F_STATUS] = READ_STATUS,
-    [F_LATENCY] = READ_LATENCY,
-    [F_VALUE] = READ_VALUE,
-    [F_DETAIL] = READ_DETAIL,
-    [F_RUN] = READ_RUN,
-    [F_SINCE_FOR] = READ_SINCE_AGE,
-    [F_SEEN_FOR] = READ_SEEN_AGE,
-    [F_LAST] = READ_LAST,
-};
-
-static const struct name {
+struct field {
     const char *name;
     enum fact fact;
-} node_names[] =
-    {
-        {"name", F_NAME},
-        {"address", F_ADDRESS},
-        {"priority", F_PRIORITY},
-        {"transport", F_TRANSPORT},
-        {"is_controller", F_IS_CONTROLLER},
-        {"identity", F_IDENTITY},
-        {"login_port", F_LOGIN_PORT},
-        {"state", F_STATE},
-        {"state_why", F_STATE_WHY},
-        {"state_for", F_STATE_FOR},
-        {"healthy", F_HEALTHY},
-        {"health_why", F_HEALTH_WHY},
-        {"health_for", F_HEALTH_FOR},
-        {"owns_group", F_OWNS_GROUP},
-        {"running", F_RUNNING},
-        {"status_why", F_STATUS_WHY},
-        {"clear", F_CLEAR},
-        {"wanted", F_WANTED},
-        {"wanted_why", F_WANTED_WHY},
-        {"index", F_INDEX},
-        {"probes", F_PROBES},
-        {"failed_probes", F_FAILED_PROBES},
-        {NULL, 0},
-},
-  group_names[] =
-      {
-          {"name", F_NAME},
-          {"active_node", F_GROUP_OWNER},
-          {"nodes", F_NODES},
-          {"floating", F_FLOATING},
-          {"addresses", F_ADDRESSES},
-          {"interface", F_INTERFACE},
-          {"share", F_SHARE},
-          {"gateway", F_GATEWAY},
-          {"ping_hosts", F_PING_HOSTS},
-          {"resources", F_GROUP_RESOURCES},
-          {"requires", F_GROUP_REQUIRES},
-          {"fences", F_GROUP_FENCES},
-          {"epoch", F_EPOCH},
-          {"paused", F_PAUSED},
-          {"moves", F_MOVES},
-          {"peers", F_PEERS},
-          {NULL, 0},
-},
-  probe_names[] = {
-      {"ok", F_OK},
-      {"failed", F_FAILED},
-      {"unknown", F_UNKNOWN},
-      {"resting", F_RESTING},
-      {"status", F_STATUS},
-      {"latency", F_LATENCY},
-      {"value", F_VALUE},
-      {"detail", F_DETAIL},
-      {"run", F_RUN},
-      {"since_for", F_SINCE_FOR},
-      {"seen_for", F_SEEN_FOR},
-      {"last", F_LAST},
-      {NULL, 0},
+    enum host_read_kind read; /* how the result cache tracks the field */
 };
 
-static const struct name *const names_of[] = {
-    [FACTS_PROBE] = probe_names,
-    [FACTS_NODE] = node_names,
-    [FACTS_GROUP] = group_names,
+static const struct field node_fields[] = {
+    {"name", F_NAME, READ_CONSTANT},
+    {"address", F_ADDRESS, READ_CONSTANT},
+    {"priority", F_PRIORITY, READ_CONSTANT},
+    {"transport", F_TRANSPORT, READ_CONSTANT},
+    {"is_controller", F_IS_CONTROLLER, READ_CONSTANT},
+    {"identity", F_IDENTITY, READ_CONSTANT},
+    {"login_port", F_LOGIN_PORT, READ_CONSTANT},
+    {"state", F_STATE, READ_STATE},
+    {"state_why", F_STATE_WHY, READ_STATE_WHY},
+    {"state_for", F_STATE_FOR, READ_STATE_AGE},
+    {"healthy", F_HEALTHY, READ_HEALTHY},
+    {"health_why", F_HEALTH_WHY, READ_HEALTH_WHY},
+    {"health_for", F_HEALTH_FOR, READ_HEALTH_AGE},
+    {"owns_group", F_OWNS_GROUP, READ_OWNER},
+    {"running", F_RUNNING, READ_RUNNING},
+    {"status_why", F_STATUS_WHY, READ_STATUS_WHY},
+    {"clear", F_CLEAR, READ_CLEAR},
+    {"requested_move", F_REQUESTED_MOVE, READ_REQUESTED_MOVE},
+    {"request_reason", F_REQUEST_REASON, READ_REQUESTED_MOVE},
+    {"index", F_INDEX, READ_CONSTANT},
+    {"probes", F_PROBES, READ_CONSTANT},
+    {"failed_probes", F_FAILED_PROBES, READ_FAILED},
+    {0},
 };
 
-static const struct group *bound_group(lua_State *L)
+static const struct field group_fields[] = {
+    {"name", F_NAME, READ_CONSTANT},
+    {"active_node", F_GROUP_OWNER, READ_OWNER},
+    {"nodes", F_NODES, READ_CONSTANT},
+    {"floating", F_FLOATING, READ_CONSTANT},
+    {"addresses", F_ADDRESSES, READ_CONSTANT},
+    {"interface", F_INTERFACE, READ_CONSTANT},
+    {"share", F_SHARE, READ_CONSTANT},
+    {"gateway", F_GATEWAY, READ_CONSTANT},
+    {"ping_hosts", F_PING_HOSTS, READ_CONSTANT},
+    {"resources", F_GROUP_RESOURCES, READ_CONSTANT},
+    {"requires", F_GROUP_REQUIRES, READ_CONSTANT},
+    {"fences", F_GROUP_FENCES, READ_CONSTANT},
+    {"epoch", F_EPOCH, READ_EPOCH},
+    {"paused", F_PAUSED, READ_PAUSED},
+    {"moves", F_MOVES, READ_MOVES},
+    {"peers", F_PEERS, READ_CONSTANT},
+    {0},
+};
+
+static const struct field probe_fields[] = {
+    {"ok", F_OK, READ_STATUS},
+    {"failed", F_FAILED, READ_STATUS},
+    {"unknown", F_UNKNOWN, READ_STATUS},
+    {"resting", F_RESTING, READ_STATUS},
+    {"status", F_STATUS, READ_STATUS},
+    {"latency", F_LATENCY, READ_LATENCY},
+    {"value", F_VALUE, READ_VALUE},
+    {"detail", F_DETAIL, READ_DETAIL},
+    {"run", F_RUN, READ_RUN},
+    {"since_for", F_SINCE_FOR, READ_SINCE_AGE},
+    {"seen_for", F_SEEN_FOR, READ_SEEN_AGE},
+    {"last", F_LAST, READ_LAST},
+    {0},
+};
+
+/* A field's ID is its index in one of these tables. */
+static const struct field *const fields_of[] = {
+    [FACTS_PROBE] = probe_fields,
+    [FACTS_NODE] = node_fields,
+    [FACTS_GROUP] = group_fields,
+};
+
+static const struct group *get_group_or_raise_error(lua_State *L)
 {
     const struct policy *policy = host_policy(L);
 
     if (policy->group == NULL) {
-        run_blame(L, "while the policy is loaded nothing has been observed yet");
+        policy_raise_lua_error(
+            L, "the state of the group can't be read while the policy is being loaded");
     }
     return policy->group;
 }
 
-/* [-0, +1] */
-static void push_answer(lua_State *L, enum group_answer answer)
+/* Pushes true, false, or nil for GROUP_UNSURE. [-0, +1] */
+static void push_boolean_or_nil(lua_State *L, enum group_answer answer)
 {
     if (answer == GROUP_UNSURE) {
         lua_pushnil(L);
@@ -183,30 +154,21 @@ static void push_answer(lua_State *L, enum group_answer answer)
     }
 }
 
-/* [-0, +1] */
-static void push_age(lua_State *L, const struct group *group, int64_t since_ms)
+/* Pushes the seconds that have passed since `since_ms`. [-0, +1] */
+static void push_age_seconds(lua_State *L, const struct group *group, int64_t since_ms)
 {
     lua_pushnumber(L, (lua_Number)(group->now_ms - since_ms) / 1000);
 }
 
-/* ---- Probes ------------------------------------------------------------------------- */
-
-static const char *status_word(const struct group_health *health)
-{
-    static const char *const words[] = {"unknown", "ok", "failed"};
-
-    return health->resting ? "resting" : words[health->status];
-}
-
-/* Is the probe's status `outcome`? Noted for the verdict. */
-static int push_status(lua_State *L, int node, int probe, enum group_outcome outcome)
+/* Pushes whether the probe's status is `outcome`, and records that the policy read the probe. */
+static int push_probe_status_equals(lua_State *L, int node, int probe, enum group_outcome outcome)
 {
     struct policy *policy = host_policy(L);
     const struct group_health *health = &policy->group->node[node].health[probe];
     uint32_t bit = (uint32_t)1 << probe;
 
     if (outcome == GROUP_UNKNOWN) {
-        policy->asked[node] |= bit;
+        policy->read_unknown[node] |= bit;
     } else {
         policy->read[node] |= bit;
     }
@@ -214,24 +176,24 @@ static int push_status(lua_State *L, int node, int probe, enum group_outcome out
     return 1;
 }
 
-int facts_push_probe(lua_State *L, int node, int probe, int fact)
+int facts_push_probe_field(lua_State *L, int node, int probe, int id)
 {
     static const char *const outcomes[] = {"unknown", "ok", "failed"};
-    const struct group *group = bound_group(L);
+    const struct group *group = get_group_or_raise_error(L);
     const struct group_health *health = &group->node[node].health[probe];
 
     host_policy(L)->touched |= (uint32_t)1 << probe;
-    memo_note(host_policy(L), noted_as[fact], node, probe);
-    switch ((enum fact)fact) {
+    memo_record_field_read(host_policy(L), probe_fields[id].read, node, probe);
+    switch (probe_fields[id].fact) {
     case F_OK:
-        return push_status(L, node, probe, GROUP_OK);
+        return push_probe_status_equals(L, node, probe, GROUP_OK);
     case F_FAILED:
-        return push_status(L, node, probe, GROUP_FAIL);
+        return push_probe_status_equals(L, node, probe, GROUP_FAIL);
     case F_UNKNOWN:
-        return push_status(L, node, probe, GROUP_UNKNOWN);
+        return push_probe_status_equals(L, node, probe, GROUP_UNKNOWN);
     case F_STATUS:
-        host_policy(L)->asked[node] |= (uint32_t)1 << probe;
-        lua_pushstring(L, status_word(health));
+        host_policy(L)->read_unknown[node] |= (uint32_t)1 << probe;
+        lua_pushstring(L, health->resting ? "resting" : outcomes[health->status]);
         return 1;
     case F_RESTING:
         lua_pushboolean(L, health->resting);
@@ -249,13 +211,13 @@ int facts_push_probe(lua_State *L, int node, int probe, int fact)
         lua_pushinteger(L, health->run);
         return 1;
     case F_SINCE_FOR:
-        push_age(L, group, health->since_ms);
+        push_age_seconds(L, group, health->since_ms);
         return 1;
     case F_SEEN_FOR:
         if (health->seen_ms == 0) {
             lua_pushnumber(L, HUGE_VAL);
         } else {
-            push_age(L, group, health->seen_ms);
+            push_age_seconds(L, group, health->seen_ms);
         }
         return 1;
     case F_LAST:
@@ -266,10 +228,8 @@ int facts_push_probe(lua_State *L, int node, int probe, int fact)
     }
 }
 
-/* ---- Nodes ---------------------------------------------------------------------------- */
-
-/* Fields that the configuration says; false if it is none of them. */
-static bool push_node_site(lua_State *L, int node, enum fact fact)
+/* Pushes a node's field from the configuration. Returns false if `fact` is not such a field. */
+static bool push_node_config_field(lua_State *L, int node, enum fact fact)
 {
     const struct policy *policy = host_policy(L);
     const struct site_node *site = &policy->site->node[node];
@@ -315,25 +275,25 @@ static bool push_node_site(lua_State *L, int node, enum fact fact)
     }
 }
 
-/* [-0, +1] */
-static void push_wanted(lua_State *L, const struct group *group, int node)
+/* Pushes the move to `node` that an alarm requests: "failover", "failback" or nil. [-0, +1] */
+static void push_move_requested_by_alarm(lua_State *L, const struct group *group, int node)
 {
-    if (group_wanted(group, node, FSM_PROMOTE)) {
+    if (group_is_move_requested_by_alert(group, node, FSM_PROMOTE)) {
         lua_pushstring(L, "failover");
-    } else if (group_wanted(group, node, FSM_RECLAIM)) {
+    } else if (group_is_move_requested_by_alert(group, node, FSM_RECLAIM)) {
         lua_pushstring(L, "failback");
     } else {
         lua_pushnil(L);
     }
 }
 
-/* [-0, +1] */
+/* Pushes a read-only list of the names of the node's failed probes. [-0, +1] */
 static void push_failed_probes(lua_State *L, const struct policy *policy, int node)
 {
-    uint32_t failed = memo_failed(policy->group, node);
+    uint32_t failed = memo_failed_probe_mask(policy->group, node);
     int n = 0;
 
-    if (failed == 0) { /* as it is most of the time */
+    if (failed == 0) { /* common case: reuse the shared empty list */
         lua_rawgeti(L, LUA_REGISTRYINDEX, policy->none_ref);
         return;
     }
@@ -348,18 +308,19 @@ static void push_failed_probes(lua_State *L, const struct policy *policy, int no
     lua_setmetatable(L, -2);
 }
 
-int facts_push_node(lua_State *L, int index, int fact)
+int facts_push_node_field(lua_State *L, int index, int id)
 {
+    const struct field *field = &node_fields[id];
     const struct group *group;
     const struct group_node *node;
 
-    if (push_node_site(L, index, (enum fact)fact)) {
+    if (push_node_config_field(L, index, field->fact)) {
         return 1;
     }
-    group = bound_group(L);
+    group = get_group_or_raise_error(L);
     node = &group->node[index];
-    memo_note(host_policy(L), noted_as[fact], noted_as[fact] == READ_OWNER ? 0 : index, 0);
-    switch ((enum fact)fact) {
+    memo_record_field_read(host_policy(L), field->read, field->read == READ_OWNER ? 0 : index, 0);
+    switch (field->fact) {
     case F_STATE:
         lua_pushstring(L, fsm_state_name(node->state));
         return 1;
@@ -367,33 +328,33 @@ int facts_push_node(lua_State *L, int index, int fact)
         lua_pushstring(L, node->state_why);
         return 1;
     case F_STATE_FOR:
-        push_age(L, group, node->state_since_ms);
+        push_age_seconds(L, group, node->state_since_ms);
         return 1;
     case F_HEALTHY:
-        push_answer(L, node->healthy);
+        push_boolean_or_nil(L, node->healthy);
         return 1;
     case F_HEALTH_WHY:
         lua_pushstring(L, node->health_why);
         return 1;
     case F_HEALTH_FOR:
-        push_age(L, group, node->health_since_ms);
+        push_age_seconds(L, group, node->health_since_ms);
         return 1;
     case F_OWNS_GROUP:
         lua_pushboolean(L, group->owner == index);
         return 1;
     case F_RUNNING:
-        push_answer(L, node->running);
+        push_boolean_or_nil(L, node->running);
         return 1;
     case F_STATUS_WHY:
         lua_pushstring(L, node->status_why);
         return 1;
     case F_CLEAR:
-        lua_pushboolean(L, group_is_clear(node));
+        lua_pushboolean(L, group_is_confirmed_stopped(node));
         return 1;
-    case F_WANTED:
-        push_wanted(L, group, index);
+    case F_REQUESTED_MOVE:
+        push_move_requested_by_alarm(L, group, index);
         return 1;
-    case F_WANTED_WHY:
+    case F_REQUEST_REASON:
         lua_pushstring(L, group->alerts.why);
         return 1;
     case F_FAILED_PROBES:
@@ -404,49 +365,42 @@ int facts_push_node(lua_State *L, int index, int fact)
     }
 }
 
-/* ---- The group ---------------------------------------------------------------------------- */
-
-/* [-0, +1] MAY_THROW */
+/* Pushes the list of floating addresses, each as { cidr, interface, ip }. [-0, +1] MAY_THROW */
 static void push_addresses(lua_State *L, const struct site *site)
 {
-    lua_createtable(L, site_n_addresses(site), 0);
-    for (int i = 0; i < site_n_addresses(site); i++) {
-        struct site_address address = site_address(site, i);
+    lua_createtable(L, site_count_floating_ips(site), 0);
+    for (int i = 0; i < site_count_floating_ips(site); i++) {
+        struct site_floating_ip address = site_get_floating_ip(site, i);
 
         lua_createtable(L, 0, 3);
-        lua_pushstring(L, address.ip);
-        lua_setfield(L, -2, "cidr");
-        lua_pushstring(L, address.interface);
-        lua_setfield(L, -2, "interface");
+        table_set_string(L, "cidr", address.ip);
+        table_set_string(L, "interface", address.interface);
         lua_pushlstring(L, address.ip, strcspn(address.ip, "/"));
         lua_setfield(L, -2, "ip");
         lua_rawseti(L, -2, i + 1);
     }
 }
 
-/* [-0, +1] MAY_THROW */
-static void push_pairs(lua_State *L, const struct world_pair *pair, int count)
+void facts_push_name_value_table(lua_State *L, const struct world_pair *pair, int count)
 {
     lua_createtable(L, 0, count);
     for (int i = 0; i < count; i++) {
-        lua_pushstring(L, pair[i].value);
-        lua_setfield(L, -2, pair[i].name);
+        table_set_string(L, pair[i].name, pair[i].value);
     }
 }
 
-/* [-0, +1] MAY_THROW */
-static void push_elements(lua_State *L, const struct site_element *element, int count)
+/* Pushes a list with one table for each XML element of the configuration. [-0, +1] MAY_THROW */
+static void push_config_elements(lua_State *L, const struct site_element *element, int count)
 {
     lua_createtable(L, count, 0);
     for (int i = 0; i < count; i++) {
         lua_createtable(L, 0, 5);
-        lua_pushstring(L, element[i].tag);
-        lua_setfield(L, -2, "tag");
-        push_pairs(L, element[i].attribute, element[i].n_attributes);
+        table_set_string(L, "tag", element[i].tag);
+        facts_push_name_value_table(L, element[i].attribute, element[i].n_attributes);
         lua_setfield(L, -2, "attributes");
-        push_pairs(L, element[i].setting, element[i].n_settings);
+        facts_push_name_value_table(L, element[i].setting, element[i].n_settings);
         lua_setfield(L, -2, "settings");
-        push_pairs(L, element[i].host, element[i].n_hosts);
+        facts_push_name_value_table(L, element[i].host, element[i].n_hosts);
         lua_setfield(L, -2, "hosts");
         lua_pushfstring(L, "%s:%d", element[i].file, element[i].line);
         lua_setfield(L, -2, "where");
@@ -454,8 +408,8 @@ static void push_elements(lua_State *L, const struct site_element *element, int 
     }
 }
 
-/* Fields that the configuration says; false if it is none of them. */
-static bool push_group_site(lua_State *L, enum fact fact)
+/* Pushes a group field from the configuration. Returns false if `fact` is not such a field. */
+static bool push_group_config_field(lua_State *L, enum fact fact)
 {
     const struct policy *policy = host_policy(L);
     const struct site *site = policy->site;
@@ -471,13 +425,13 @@ static bool push_group_site(lua_State *L, enum fact fact)
         push_addresses(L, site);
         return true;
     case F_GROUP_RESOURCES:
-        push_elements(L, site->resource, site->n_resources);
+        push_config_elements(L, site->resource, site->n_resources);
         return true;
     case F_GROUP_REQUIRES:
-        push_elements(L, site->requirement, site->n_requirements);
+        push_config_elements(L, site->requirement, site->n_requirements);
         return true;
     case F_GROUP_FENCES:
-        push_elements(L, site->fence, site->n_fences);
+        push_config_elements(L, site->fence, site->n_fences);
         return true;
     case F_INTERFACE:
         lua_pushstring(L, site->interface);
@@ -510,17 +464,17 @@ static bool push_group_site(lua_State *L, enum fact fact)
     }
 }
 
-int facts_push_group(lua_State *L, int fact)
+int facts_push_group_field(lua_State *L, int id)
 {
     struct policy *policy = host_policy(L);
     const struct group *group;
 
-    if (push_group_site(L, (enum fact)fact)) {
+    if (push_group_config_field(L, group_fields[id].fact)) {
         return 1;
     }
-    group = bound_group(L);
-    memo_note(policy, noted_as[fact], 0, 0);
-    switch ((enum fact)fact) {
+    group = get_group_or_raise_error(L);
+    memo_record_field_read(policy, group_fields[id].read, 0, 0);
+    switch (group_fields[id].fact) {
     case F_GROUP_OWNER:
         if (group->owner == GROUP_NOBODY) {
             lua_pushnil(L);
@@ -534,10 +488,10 @@ int facts_push_group(lua_State *L, int fact)
     case F_PAUSED:
         lua_pushboolean(L, group->paused);
         return 1;
-    case F_MOVES: /* how long ago each recent unplanned handover was */
+    case F_MOVES: /* the age in seconds of each recent unplanned move */
         lua_createtable(L, group->n_moves, 0);
         for (int i = 0; i < group->n_moves; i++) {
-            push_age(L, group, group->move_ms[i]);
+            push_age_seconds(L, group, group->move_ms[i]);
             lua_rawseti(L, -2, i + 1);
         }
         return 1;
@@ -546,31 +500,28 @@ int facts_push_group(lua_State *L, int fact)
     }
 }
 
-/* ---- Names ------------------------------------------------------------------------------- */
-
-int facts_refuse(lua_State *L, enum facts_of what, const char *name)
+int facts_raise_unknown_field(lua_State *L, enum facts_of what, const char *name)
 {
     static const char *const whose[] = {
         [FACTS_PROBE] = "a probe", [FACTS_NODE] = "a node", [FACTS_GROUP] = "the group"};
     const struct group_rules *rules = &host_policy(L)->table.rules;
-    const struct name *known;
     char text[700];
 
     text[0] = '\0';
     for (int i = 0; what == FACTS_NODE && i < rules->n_probes; i++) {
-        names_append(text, sizeof text, rules->probe[i].name);
+        names_append_with_comma(text, sizeof text, rules->probe[i].name);
     }
-    for (known = names_of[what]; known->name != NULL; known++) {
-        names_append(text, sizeof text, known->name);
+    for (const struct field *known = fields_of[what]; known->name != NULL; known++) {
+        names_append_with_comma(text, sizeof text, known->name);
     }
-    return run_blame(L, "%s has no '%s'; there are: %s", whose[what], name, text);
+    return policy_raise_lua_error(L, "%s has no '%s'; there are: %s", whose[what], name, text);
 }
 
-void facts_push_names(lua_State *L, enum facts_of what)
+void facts_push_field_name_to_id_map(lua_State *L, enum facts_of what)
 {
     lua_newtable(L);
-    for (const struct name *known = names_of[what]; known->name != NULL; known++) {
-        lua_pushinteger(L, known->fact);
-        lua_setfield(L, -2, known->name);
+    for (int id = 0; fields_of[what][id].name != NULL; id++) {
+        lua_pushinteger(L, id);
+        lua_setfield(L, -2, fields_of[what][id].name);
     }
 }

@@ -1,5 +1,5 @@
-/* Fields of any table of a policy, read with errors that name its line; and what marks a table as a
- * probe, an action, a check or a step. */
+/* Reads the fields of a policy's tables, with errors that name the table's line, and tags tables as
+ * probes, actions, checks or steps. */
 #include "engine/policy/host.h"
 
 #include <lauxlib.h>
@@ -7,72 +7,62 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- Reading fields, with errors that name the line of the table ------------------------ */
-
-int table_fail(lua_State *L, int index, const char *format, ...)
+int table_raise_error(lua_State *L, int index, const char *format, ...)
 {
     struct policy *policy = host_policy(L);
-    const char *file = policy->file[1];
-    int line = policy->table_line > 0 ? policy->table_line : 1;
+    struct host_location place = limits_find_table_location(L, index);
+    int line = place.line > 0 ? place.line : policy->table_line;
     char text[BATON_ERROR_TEXT_MAX];
     va_list args;
 
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    limits_birth(L, index, &file, &line);
-    lua_pushfstring(L, "%s:%d: %s", file, line, text);
+    lua_pushfstring(L, "%s:%d: %s", place.file, line > 0 ? line : 1, text);
     return lua_error(L);
 }
 
-struct host_place table_place(lua_State *L, int index)
-{
-    const struct policy *policy = host_policy(L);
-    struct host_place place = {.file = 1};
-    const char *file = NULL;
-
-    if (limits_birth(L, index, &file, &place.line)) {
-        for (place.file = 0; file != policy->file[place.file]; place.file++) {
-        }
-    }
-    return place;
-}
-
-static bool contains(const char *const *words, const char *word)
+int table_find_word(const char *const *words, const char *word)
 {
     for (int i = 0; words[i] != NULL; i++) {
         if (strcmp(words[i], word) == 0) {
-            return true;
+            return i;
         }
     }
-    return false;
+    return -1;
 }
 
-static void join(const char *const *words, char *buffer, size_t size)
+void table_set_string(lua_State *L, const char *key, const char *value)
+{
+    lua_pushstring(L, value);
+    lua_setfield(L, -2, key);
+}
+
+static void join_string_list(const char *const *words, char *buffer, size_t size)
 {
     buffer[0] = '\0';
     for (int i = 0; words[i] != NULL; i++) {
-        names_append(buffer, size, words[i]);
+        names_append_with_comma(buffer, size, words[i]);
     }
 }
 
-void table_plain(lua_State *L, int index, const char *what)
+void table_check_no_metatable(lua_State *L, int index, const char *what)
 {
     const struct policy *policy = host_policy(L);
 
     index = lua_absindex(L, index);
     if (lua_getmetatable(L, index)) {
         lua_pop(L, 1);
-        if (!table_is(L, index, policy->probe_meta_ref) &&
-            !table_is(L, index, policy->action_meta_ref) &&
-            !table_is(L, index, policy->check_meta_ref) &&
-            !table_is(L, index, policy->step_meta_ref)) {
-            run_blame(L, "%s wants a plain table, without a metatable", what);
+        if (!table_has_metatable(L, index, policy->probe_meta_ref) &&
+            !table_has_metatable(L, index, policy->action_meta_ref) &&
+            !table_has_metatable(L, index, policy->check_meta_ref) &&
+            !table_has_metatable(L, index, policy->step_meta_ref)) {
+            policy_raise_lua_error(L, "%s must be given a plain table, without a metatable", what);
         }
     }
 }
 
-const char *table_anchor(lua_State *L, int index)
+const char *table_anchor_string(lua_State *L, int index)
 {
     if (lua_type(L, index) != LUA_TSTRING) {
         return NULL;
@@ -82,28 +72,29 @@ const char *table_anchor(lua_State *L, int index)
     return lua_tostring(L, index);
 }
 
-void table_keys(lua_State *L, int index, const char *what, const char *const *keys)
+void table_check_keys(lua_State *L, int index, const char *what, const char *const *keys)
 {
     const char *wrong = NULL;
     char known[700];
 
-    table_plain(L, index, what);
+    table_check_no_metatable(L, index, what);
     for (lua_pushnil(L); lua_next(L, index); lua_pop(L, 1)) {
         if (lua_type(L, -2) != LUA_TSTRING) {
-            table_fail(L, index, "%s has a value without a key; keys: write name = value", what);
+            table_raise_error(L, index, "%s has a value without a key; write name = value", what);
         }
-        if (!contains(keys, lua_tostring(L, -2)) &&
+        if (table_find_word(keys, lua_tostring(L, -2)) < 0 &&
             (wrong == NULL || strcmp(lua_tostring(L, -2), wrong) < 0)) {
-            wrong = lua_tostring(L, -2); /* the table keeps it alive */
+            wrong = lua_tostring(L, -2); /* the table keeps the string alive */
         }
     }
     if (wrong != NULL) {
-        join(keys, known, sizeof known);
-        table_fail(L, index, "%s has no key '%s'; there are: %s", what, wrong, known);
+        join_string_list(keys, known, sizeof known);
+        table_raise_error(L, index, "%s has no key '%s'; there are: %s", what, wrong, known);
     }
 }
 
-int64_t table_ms(lua_State *L, int index, const char *key, double otherwise, double min)
+int64_t table_get_duration_ms(
+    lua_State *L, int index, const char *key, double otherwise, double min)
 {
     double seconds = otherwise;
     int64_t ms;
@@ -112,34 +103,51 @@ int64_t table_ms(lua_State *L, int index, const char *key, double otherwise, dou
     if (type == LUA_TNUMBER) {
         seconds = lua_tonumber(L, -1);
     } else if (type != LUA_TNIL) {
-        table_fail(L, index, "%s wants seconds, not a %s", key, lua_typename(L, type));
+        table_raise_error(
+            L, index, "%s must be a number of seconds, not a %s", key, lua_typename(L, type));
     }
     if (!(seconds >= min && seconds <= 86400.0 * 366)) {
-        table_fail(L, index, "%s = %.10g: wants seconds of at least %.10g", key, seconds, min);
+        table_raise_error(
+            L, index, "%s = %.10g: too short or too long; the minimum is %.10g seconds", key,
+            seconds, min);
     }
     lua_pop(L, 1);
     ms = (int64_t)(seconds * 1000 + 0.5);
     if (type == LUA_TNUMBER && time_units_look_like_ms(key, ms)) {
-        struct host_place place = table_place(L, index);
+        struct host_location place = limits_find_table_location(L, index);
 
-        time_units_note(host_policy(L), key, ms, place.file == 1 ? place.line : 0);
+        time_units_record_if_likely_ms(
+            host_policy(L), key, ms, place.file == host_policy(L)->file[1] ? place.line : 0);
     }
     return ms;
 }
 
-bool table_bool(lua_State *L, int index, const char *key, bool otherwise)
+bool table_get_bool(lua_State *L, int index, const char *key, bool otherwise)
 {
     int type = lua_getfield(L, index, key);
     bool value = type == LUA_TNIL ? otherwise : lua_toboolean(L, -1);
 
     if (type != LUA_TNIL && type != LUA_TBOOLEAN) {
-        table_fail(L, index, "%s wants true or false, not a %s", key, lua_typename(L, type));
+        table_raise_error(
+            L, index, "%s must be true or false, not a %s", key, lua_typename(L, type));
     }
     lua_pop(L, 1);
     return value;
 }
 
-int table_int(lua_State *L, int index, const char *key, int otherwise, int min, int max)
+bool table_has_function(lua_State *L, int index, const char *key, const char *signature)
+{
+    int type = lua_getfield(L, index, key);
+
+    if (type != LUA_TNIL && type != LUA_TFUNCTION) {
+        table_raise_error(
+            L, index, "%s must be a %s, not a %s", key, signature, lua_typename(L, type));
+    }
+    lua_pop(L, 1);
+    return type == LUA_TFUNCTION;
+}
+
+int table_get_int(lua_State *L, int index, const char *key, int otherwise, int min, int max)
 {
     lua_Integer value = otherwise;
     int is_integer = 1, type = lua_getfield(L, index, key);
@@ -148,27 +156,23 @@ int table_int(lua_State *L, int index, const char *key, int otherwise, int min, 
         value = type == LUA_TNUMBER ? lua_tointegerx(L, -1, &is_integer) : (is_integer = 0);
     }
     if (!is_integer || value < min || value > max) {
-        table_fail(L, index, "%s wants a whole number from %d to %d", key, min, max);
+        table_raise_error(L, index, "%s must be a whole number from %d to %d", key, min, max);
     }
     lua_pop(L, 1);
     return (int)value;
 }
 
-int table_word(lua_State *L, int index, const char *key, const char *const *words, int otherwise)
+int table_get_choice(
+    lua_State *L, int index, const char *key, const char *const *words, int otherwise)
 {
     int found = otherwise, type = lua_getfield(L, index, key);
     char known[256];
 
     if (type != LUA_TNIL) {
-        found = -1;
-        for (int i = 0; type == LUA_TSTRING && words[i] != NULL; i++) {
-            if (strcmp(words[i], lua_tostring(L, -1)) == 0) {
-                found = i;
-            }
-        }
+        found = type == LUA_TSTRING ? table_find_word(words, lua_tostring(L, -1)) : -1;
         if (found < 0) {
-            join(words, known, sizeof known);
-            table_fail(
+            join_string_list(words, known, sizeof known);
+            table_raise_error(
                 L, index, "%s = %s: there is no such choice; there are: %s", key,
                 sandbox_tostring(L, -1), known);
         }
@@ -177,7 +181,7 @@ int table_word(lua_State *L, int index, const char *key, const char *const *word
     return found;
 }
 
-bool table_is(lua_State *L, int index, int meta_ref)
+bool table_has_metatable(lua_State *L, int index, int meta_ref)
 {
     bool is;
 
@@ -190,9 +194,7 @@ bool table_is(lua_State *L, int index, int meta_ref)
     return is;
 }
 
-/* ---- Objects: probes and actions ------------------------------------------------------------- */
-
-static int meta_of(const struct policy *policy, const char *what)
+static int get_metatable_ref(const struct policy *policy, const char *what)
 {
     return strcmp(what, "probe") == 0   ? policy->probe_meta_ref
            : strcmp(what, "check") == 0 ? policy->check_meta_ref
@@ -200,8 +202,8 @@ static int meta_of(const struct policy *policy, const char *what)
                                         : policy->action_meta_ref;
 }
 
-/* [-0, +0] */
-static void note_effect(lua_State *L, const struct policy *policy, int action)
+/* Appends the action's `effect` (such as "address.add"), if any, to the policy's list. [-0, +0] */
+static void record_action_effect_name(lua_State *L, const struct policy *policy, int action)
 {
     if (lua_getfield(L, action, "effect") == LUA_TSTRING) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, policy->declared_ref);
@@ -211,17 +213,17 @@ static void note_effect(lua_State *L, const struct policy *policy, int action)
     lua_pop(L, 1);
 }
 
-/* core.make(what, kind, table): a copy of the table that counts as made on the same line,
- * marked as a probe of that kind, an action, a check or a step. */
-static int make_field_table(lua_State *L)
+/* Implements core.make(what, kind, table): returns a copy of the table with the same source line,
+ * tagged as a probe of that kind, an action, a check or a step. */
+static int copy_table_with_type_metatable(lua_State *L)
 {
     struct policy *policy = host_policy(L);
     const char *what = luaL_checkstring(L, 1), *kind = luaL_optstring(L, 2, "");
 
     if (lua_type(L, 3) != LUA_TTABLE) {
-        return run_blame(
-            L, "%s%s%s wants a table { … }, not a %s", what, kind[0] != '\0' ? "." : "", kind,
-            luaL_typename(L, 3));
+        return policy_raise_lua_error(
+            L, "%s%s%s must be given a table { … }, not a %s", what, kind[0] != '\0' ? "." : "",
+            kind, luaL_typename(L, 3));
     }
     lua_settop(L, 3);
     lua_newtable(L);
@@ -230,8 +232,8 @@ static int make_field_table(lua_State *L)
         lua_pushvalue(L, -2);
         lua_rawset(L, 4);
     }
+    limits_copy_table_source_line(L, 3, 4);
     if (strcmp(what, "policy") == 0) {
-        limits_adopt(L, 3, 4);
         return 1;
     }
     if (strcmp(what, "probe") == 0) {
@@ -239,39 +241,36 @@ static int make_field_table(lua_State *L)
         lua_setfield(L, 4, "kind");
     }
     if (strcmp(what, "action") == 0 && policy->declared_ref != LUA_NOREF) {
-        note_effect(L, policy, 4);
+        record_action_effect_name(L, policy, 4);
     }
-    lua_rawgeti(L, LUA_REGISTRYINDEX, meta_of(policy, what));
+    lua_rawgeti(L, LUA_REGISTRYINDEX, get_metatable_ref(policy, what));
     lua_setmetatable(L, 4);
-    limits_adopt(L, 3, 4);
     return 1;
 }
 
-/* core.refuse(table, text): raises an error with the line on which the table was made. */
-static int refuse(lua_State *L)
+/* Implements core.refuse(table, text): raises an error at the line that created the table. */
+static int raise_table_error(lua_State *L)
 {
-    return table_fail(L, 1, "%s", luaL_checkstring(L, 2));
+    return table_raise_error(L, 1, "%s", luaL_checkstring(L, 2));
 }
 
-static int new_meta(lua_State *L, const char *name)
+static int create_metatable_ref(lua_State *L, const char *name)
 {
     lua_createtable(L, 0, 2);
-    lua_pushstring(L, name);
-    lua_setfield(L, -2, "__name");
-    lua_pushstring(L, name);
-    lua_setfield(L, -2, "__metatable");
+    table_set_string(L, "__name", name);
+    table_set_string(L, "__metatable", name);
     return luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-void table_register(lua_State *L)
+void table_register_object_constructors(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"make", make_field_table}, {"refuse", refuse}, {NULL, NULL}};
+        {"make", copy_table_with_type_metatable}, {"refuse", raise_table_error}, {NULL, NULL}};
     struct policy *policy = host_policy(L);
 
-    policy->probe_meta_ref = new_meta(L, "probe");
-    policy->action_meta_ref = new_meta(L, "action");
-    policy->check_meta_ref = new_meta(L, "check");
-    policy->step_meta_ref = new_meta(L, "step");
+    policy->probe_meta_ref = create_metatable_ref(L, "probe");
+    policy->action_meta_ref = create_metatable_ref(L, "action");
+    policy->check_meta_ref = create_metatable_ref(L, "check");
+    policy->step_meta_ref = create_metatable_ref(L, "step");
     luaL_setfuncs(L, functions, 0);
 }

@@ -1,90 +1,79 @@
-/* What the files of the policy host share. Outside core/engine/policy, only tests and the
+/* Internal declarations of the policy host. Outside core/engine/policy, only tests and the
  * functions for policy_source.add_globals include this header.
  *
- *   policy.c                life of a policy, loading; module.c its files
- *   sandbox/limits.c        memory cap, instruction budget, where tables were made
- *   sandbox/sandbox.c       the closed environment; sandbox/string_library.c its string library
- *   sandbox/string_match.c  find, match, gmatch, gsub; sandbox/pattern.h what they share with
- *                           sandbox/pattern.c, which compiles Lua's patterns, and
- *                           sandbox/pattern_search.c, which looks for matches
- *   run.c                   the one function that enters Lua, and the words for what went wrong
- *                           there
- *   task_slots.c            where tasks live
- *   task.c                  coroutines that wait: tasks; wait.c what they call: requests, parallel,
- *                           deadline
- *   request.c               a Lua table read as a request to the world, a result made a Lua table
- *   fields.c                fields of a table, with errors that name its line
- *   table.c                 the policy's table read into C; probes.c its probes
- *   resources.c             its resources, and the result of a status check
- *   setup.c                 its checks, columns and steps
- *   setting.c               a wrong <set>, reported at its line of the configuration
- *   lint/                   likely mistakes in a policy
- *   facts.c                 the facts of group, nodes and probes; view.c the objects that show them
- *   verdict.c               a node's health, guards, and the conditions of remediations
- *   memo.c                  the cache of verdicts, valid while the facts that they read stay
+ *   policy.c                creates, loads and frees a policy; module.c loads its files
+ *   sandbox/limits.c        memory cap, instruction budget, source lines of tables
+ *   sandbox/sandbox.c       the restricted globals; sandbox/string_library.c the string library
+ *   sandbox/string_match.c  find, match, gmatch, gsub; sandbox/pattern.c compiles their patterns,
+ *                           and sandbox/pattern_search.c matches them
+ *   run.c                   enters Lua, and formats Lua errors
+ *   task_slots.c            allocates and frees tasks
+ *   task.c                  schedules tasks; wait.c implements wait, parallel and deadline
+ *   request.c               converts Lua tables to world requests, and results to Lua tables
+ *   fields.c                reads table fields, with errors that name the table's line
+ *   table.c                 copies the policy's table into C; probes.c copies its probes
+ *   resources.c             reads the resources, and the result of a status check
+ *   setup.c                 reads checks, columns and steps
+ *   setting.c               reports an invalid <set> at its line of the configuration
+ *   lint/                   finds likely mistakes in a policy
+ *   facts.c                 the fields of group, nodes and probes; view.c their Lua objects
+ *   verdict.c               evaluates health, guards, and the conditions of remediations
+ *   memo.c                  caches verdicts while the facts that they read are unchanged
  *
- * Functions marked MAY_THROW may leave by longjmp. They are called from inside run_enter
- * or run_protected only, and hold no C resource when they call Lua. Stack effects are
- * written as in the Lua manual: [-popped, +pushed].
- */
+ * Functions marked MAY_THROW may exit by longjmp. They are called only inside run_resume_coroutine
+ * or run_protected, and hold no C resource when they call Lua. Stack effects are written as in the
+ * Lua manual: [-popped, +pushed]. */
 #ifndef BATON_ENGINE_POLICY_HOST_H
 #define BATON_ENGINE_POLICY_HOST_H
 
 #include "base/text.h"
-#include "engine/policy/lint/lint.h"
 #include "engine/policy/policy.h"
 
 #include <lua.h>
 
 #define MAY_THROW
 
-#define HOST_FILES_MAX  64                /* the policy's file and its modules */
-#define HOST_FILE_MAX   256               /* bytes of a file's name in messages */
-#define HOST_BIRTHS_MAX 8192              /* tables whose place of birth is kept while loading */
-#define HOST_STRING_MAX ((size_t)1 << 20) /* bytes of one string */
-#define HOST_READS_MAX  64                /* fields that a verdict may read and be kept */
-#define HOST_METERED    31  /* one of so many turns is measured: asking for the time costs, too */
-#define HOST_TASK_COST  200 /* instructions that starting or resuming a coroutine counts for */
-#define HOST_LINE_COST                                                                             \
-    5000 /* instructions that a line of the log counts for: other groups use the log, too */
+#define HOST_FILES_MAX   64                /* the policy's file and its modules */
+#define HOST_FILE_MAX    256               /* bytes of a file's name in messages */
+#define HOST_ORIGINS_MAX 8192              /* tables whose source line is recorded while loading */
+#define HOST_STRING_MAX  ((size_t)1 << 20) /* bytes of one string */
+#define HOST_READS_MAX   64   /* fields that a policy function may read and still be cached */
+#define HOST_SAMPLED     31   /* CPU time is measured for one in this many coroutine resumes */
+#define HOST_TASK_COST   200  /* instructions charged for starting or resuming a coroutine */
+#define HOST_LINE_COST   5000 /* instructions charged to a script for logging one line */
 
-struct host_birth { /* a table made while loading */
+struct host_location { /* a position in the policy's source files or in the configuration */
+    const char *file;  /* for a source file, a pointer from policy->file */
+    int line;          /* 0: unknown */
+};
+
+struct host_table_origin { /* source line that created a table during loading */
     const void *table;
-    int file, line;
-    bool pending; /* the line is not sure before the next instruction */
-};
-
-struct host_place { /* where something was made */
-    int file, line; /* line 0: that is not known */
-};
-
-struct host_action { /* what the group's rules do not say of an action */
-    struct host_place place;
-    const char *effect; /* that it declares, or NULL; the action's table keeps it alive */
+    struct host_location place;
+    bool pending; /* the table's line is provisional until the next Lua instruction */
 };
 
 #define HOST_ODD_TIMES_MAX 16
-struct host_time { /* a time that looks like milliseconds */
+struct host_time { /* a duration that seems to be in milliseconds, not seconds */
     char key[24];
-    const char *file; /* set by seconds_locate: the policy or the configuration */
-    int line;
-    bool of_request; /* A script gave it while it ran. */
-    int64_t ms;      /* what Baton takes it for */
+    struct host_location place; /* where the duration is set */
+    bool of_request; /* the duration was passed to a request at run time, not set while loading */
+    int64_t ms;      /* the duration as Baton interprets it */
 };
 
 #define HOST_FETCHES_MAX 64
-struct host_fetches { /* each `node.NAME` of one verdict that gave a probe */
+struct host_fetches { /* the probes that one policy function accessed as `node.NAME`, in order */
     int count;
     struct {
         int probe;
-        bool read; /* A field of it was read before the next one was fetched. */
+        bool read; /* a field of this probe was read before the next probe access */
     } fetch[HOST_FETCHES_MAX];
-    int replaced; /* the fetch that gives `stand_in` instead; -1: none */
+    int replaced; /* index of the probe access that yields `stand_in` instead; -1: none */
     enum group_answer stand_in;
-    int line; /* of the replaced one, in the policy's own file; 0: not there */
+    int line; /* policy line of the substituted probe access; 0: in another file */
 };
 
-struct host_text { /* a long string that lives */
+struct host_text { /* a long Lua string that is currently allocated */
     const void *block;
     size_t size;
 };
@@ -93,60 +82,59 @@ struct host_limits {
     size_t memory, memory_max;
     struct host_text *text;
     int n_texts, size_texts;
-    size_t longest;          /* of them; 0: there is none */
-    size_t churn, churn_max; /* bytes given out in this entry, freed ones included */
-    int64_t left;            /* instructions of this entry */
-    int step;                /* instructions between two calls of the hook */
+    size_t longest;          /* size of the longest string in `text`; 0: none */
+    size_t churn, churn_max; /* bytes allocated in this call into Lua, freed ones included */
+    int64_t left;            /* instructions left in the budget of this call into Lua */
+    int step;                /* instructions between two calls of the count hook */
     int instructions_max;
     int64_t entries, instructions;
-    int64_t began_ms;               /* this entry, by the world's clock */
-    bool slow;                      /* it takes long: from now on its time is counted */
-    int64_t seen_ms, seen_ns;       /* clock and meter when last looked at */
-    int64_t slow_ns;                /* processor time counted since the entry became slow */
-    int64_t turns, ran_ns;          /* how often a coroutine was resumed, and what that took */
-    bool saves;                     /* it reads or writes the start record, which may take longer */
-    bool crowded;                   /* memory was refused last to a table with too many keys */
-    bool broken;                    /* a limit was reached in this entry: nothing may catch it */
-    char why[BATON_ERROR_TEXT_MAX]; /* which limit was reached, and where */
+    int64_t began_ms;               /* when this call into Lua began, in monotonic ms */
+    bool slow;                      /* this Lua call runs long, so its CPU time is measured */
+    int64_t seen_ms, seen_ns;       /* clock and CPU time at the last measurement */
+    int64_t slow_ns;                /* CPU time used since this Lua call became slow */
+    int64_t resumes, ran_ns;        /* number of coroutine resumes, and their CPU time */
+    bool extra_time;                /* this Lua call saves start commands, and gets more time */
+    bool too_many_keys;             /* the last allocation failed for a table with too many keys */
+    bool broken;                    /* this Lua call exceeded a limit; pcall can't catch that */
+    char why[BATON_ERROR_TEXT_MAX]; /* which limit was exceeded, and where */
 };
 
-/* One coroutine that may wait. A root is what policy_run returned; the others are
- * branches of parallel and deadline, and belong to their parent. Its memory is Lua's and
- * stays for the next task, with its coroutine if that ended well. */
+/* A coroutine that may wait. policy_start_task creates a root task; parallel() and deadline()
+ * create branches, which their parent owns. Lua allocates the struct. The next task in the slot
+ * reuses the struct, and also the coroutine if that ended without an error. */
 struct policy_task {
     int slot;
-    lua_State *co; /* the user value of the task; NULL: the next one makes it */
-    /* all below is zero while the slot is free */
+    lua_State *co; /* the task's coroutine, anchored as its user value; NULL: not created yet */
+    /* All following fields are zero while this task struct is unused. */
     bool used, ready, started, ended, failed, timed_out, shadowed;
-    bool pure;       /* changes nothing that outlives it, says the policy */
-    bool deliberate; /* failed by error() or assert(), not by a broken rule */
+    bool pure;       /* the policy declares that the task changes no Lua state */
+    bool deliberate; /* the task failed by error() or assert(), not by a script bug */
     struct policy *policy;
-    struct policy_task *parent; /* NULL: a root */
+    struct policy_task *parent; /* NULL for a root task */
     struct policy_task *children;
-    struct policy_task *prev, *next;             /* among the parent's children */
-    struct policy_task *ready_prev, *ready_next; /* among those to be resumed */
-    int nargs;                                   /* to be passed at the first resume */
-    int nresults;                                /* on co's stack when ended */
-    int waits_for;                               /* children that have not ended */
-    uint64_t request, timer;                     /* in the world; 0: none */
-    bool asks_node;                              /* the request is a command on its node */
-    const struct world_result *result;           /* of the request, during the resume only */
-    int64_t began_ms, span_ms;                   /* of its deadline */
-    /* roots only */
+    struct policy_task *prev, *next;             /* links in the parent's `children` */
+    struct policy_task *ready_prev, *ready_next; /* links in the policy's ready queue */
+    int nargs;                         /* number of arguments for the coroutine's first resume */
+    int nresults;                      /* number of results on the stack of `co` */
+    int waits_for;                     /* number of child tasks that have not ended */
+    uint64_t request, timer;           /* IDs of the pending I/O request and timer; 0: none */
+    bool runs_on_node;                 /* the request is a command on the task's node */
+    const struct world_result *result; /* the request's result, during the resume only */
+    int64_t began_ms, span_ms;         /* start time, and length of the timeout */
+    /* The following fields are used by root tasks only. */
     enum policy_entry entry;
     int node;
-    bool ordered; /* its requests have the number of an order */
-    bool asked_ports,
-        asked_more; /* it has asked whether a port answers; it has asked anything else */
+    bool is_operation; /* the task's requests carry the start time of its operation */
+    bool probed_ports, made_other_request; /* kinds of I/O that the task has requested so far */
     policy_done_fn *done;
     void *arg;
-    /* texts: the first byte says it all */
-    char text[BATON_ERROR_TEXT_MAX]; /* why it failed */
-    char note[GROUP_TEXT_MAX];       /* what it is waiting for, in words */
+    /* task_free clears only the first byte of these strings. */
+    char text[BATON_ERROR_TEXT_MAX]; /* error message, or the result's detail */
+    char note[GROUP_TEXT_MAX];       /* what the task is waiting for, for the timeout message */
 };
 
-enum host_what { /* something a verdict can read; READ_STATUS and those after it are a probe's */
-    READ_CONSTANT = 0, /* the same as long as the policy lives */
+enum host_read_kind {  /* a field that a policy can read; from READ_STATUS on, a probe's field */
+    READ_CONSTANT = 0, /* never changes during the policy's lifetime */
     READ_OWNER,
     READ_EPOCH,
     READ_PAUSED,
@@ -160,9 +148,9 @@ enum host_what { /* something a verdict can read; READ_STATUS and those after it
     READ_RUNNING,
     READ_STATUS_WHY,
     READ_CLEAR,
-    READ_WANTED,
-    READ_FAILED, /* which of its probes have */
-    READ_STATUS, /* and whether it rests */
+    READ_REQUESTED_MOVE,
+    READ_FAILED, /* the set of the node's failed probes */
+    READ_STATUS, /* the probe's status, and whether the probe is inactive */
     READ_LATENCY,
     READ_VALUE,
     READ_DETAIL,
@@ -172,23 +160,23 @@ enum host_what { /* something a verdict can read; READ_STATUS and those after it
     READ_LAST,
 };
 
-struct host_read { /* what was read, and what it was worth: itself, or a hash of its text */
+struct host_read { /* a field that a policy function read, and its value (strings: a hash) */
     uint8_t what, node, probe;
     uint64_t value;
 };
 
-struct host_notes { /* of the verdict that runs now */
-    bool open;      /* one runs */
-    bool lasting;   /* it may be kept */
-    bool aged;      /* it has read an age */
+struct host_read_log { /* the fields that the running policy function has read */
+    bool open;         /* a health, guard or `when` function is running */
+    bool cacheable;    /* the policy function's result may be cached */
+    bool read_age;     /* the policy function read an age, which changes with the clock */
     int count;
     struct host_read read[HOST_READS_MAX];
 };
 
-struct host_memo { /* one verdict on one node */
-    bool kept;
-    uint64_t age;     /* policy->memo_age when it was made */
-    int64_t until_ms; /* from then on it is asked again */
+struct host_memo { /* cached result of one health, guard or `when` function on one node */
+    bool valid;
+    uint64_t generation; /* policy->memo_generation when the result was cached */
+    int64_t until_ms;    /* when the cached result expires */
     int count, size;
     struct host_read *read;
     struct policy_verdict verdict;
@@ -200,25 +188,13 @@ enum host_verdict {
     HOST_WHEN_VERDICT,
 };
 
-enum host_function {      /* what prelude.lua gives the host, kept in the registry */
-    HOST_REQUEST = 0,     /* (probe, node) → request table, or nil: scripted */
-    HOST_KIND,            /* (probe) → its row in the table of kinds, or nil */
-    HOST_PROBE,           /* (probe, node) → true|false|nil, detail, value */
-    HOST_ACT,             /* (action, node) → true|false|nil, detail */
-    HOST_STATUS,          /* the same; asks only */
-    HOST_CHECK,           /* (check, node) → true|false|nil, detail, advice */
-    HOST_STEP_STATUS,     /* (step, node) → true|false|nil, detail */
-    HOST_STEP_PLAN,       /* (step, node) → true, detail, lines */
-    HOST_STEP_RUN,        /* (step, node) → true|false|nil, detail, memo */
-    HOST_STEP_UNDO,       /* (step, node) → true|false|nil, detail */
-    HOST_GENERIC,         /* (table of the policy) → the checks that every policy gets */
-    HOST_RESOURCE_STATUS, /* (_, node) → true|false|nil, detail, share, status */
-    HOST_RESOURCE_START,  /* (number from 1, node, seconds) → true|false|nil, detail */
-    HOST_RESOURCE_STOP,
-    HOST_RESOURCE_KILL,
-    HOST_STOP_LIST, /* (node) → text */
-    HOST_SYNC,
-    HOST_ARM,
+/* Lua functions that prelude.lua exports to the C code, in addition to one for each policy_entry.
+ * The latter return true|false|nil, a detail, and the other fields of struct policy_result. */
+enum host_function {
+    HOST_REQUEST = POLICY_ENTRIES, /* (probe, node) → request table, or nil for a scripted probe */
+    HOST_KIND,                     /* (probe) → the definition of the probe's type, or nil */
+    HOST_GENERIC,                  /* (policy table) → list of the generic preflight checks */
+    HOST_STOP_LIST,                /* (node) → the guardian's stop commands as a string */
     HOST_FUNCTIONS,
 };
 
@@ -237,79 +213,82 @@ struct host_steps {
 struct host_setup {
     struct host_checks checks, columns;
     struct host_steps steps[POLICY_SETUPS];
-    int memos_ref; /* what steps said for their undo */
+    int memos_ref; /* registry reference to the undo data that setup steps returned */
 };
 
 struct policy {
+    char *text; /* copy of the policy file, to explain Lua errors */
+    size_t len;
+    uint64_t hint_hash;              /* hash of the last Lua error */
+    char hint[BATON_ERROR_TEXT_MAX]; /* the last Lua error with its likely cause */
     lua_State *L;
     struct world *world;
     const struct group *group;
     const struct site *site;
-    char floating[GROUP_NAME_MAX];       /* without the prefix length */
-    struct policy_client_endpoint front; /* port 0: none */
+    struct policy_client_endpoint endpoint; /* port 0: the policy has no client endpoint */
     struct host_limits limits;
     struct policy_table table;
-    int table_line;  /* where the policy's table is made */
-    uint64_t digest; /* of all text that was read */
+    int table_line;  /* line that creates the policy's table */
+    uint64_t digest; /* hash of all loaded source files */
     struct policy_start_record *start_record;
 
-    /* while loading only */
+    /* The following fields are used only during loading. */
     const struct policy_source *source;
-    bool loading; /* tables are noted with the line that makes them */
-    bool generic; /* what is read now decides nothing, and does not count for the digest */
-    struct host_birth *births;
-    int n_births, size_births;
-    int blame_line; /* of the table that is being read; 0: none */
+    bool loading; /* the source line of each new table is recorded */
+    bool generic; /* the built-in preflight checks are loading; the policy hash omits them */
+    struct host_table_origin *origins;
+    int n_origins, size_origins;
+    int blame_line; /* for errors: line of the table that is being read; 0: none */
 
-    int n_files;                /* 0: prelude, 1: the policy's own file */
-    char *file[HOST_FILES_MAX]; /* [HOST_FILE_MAX] each */
+    int n_files;                /* file[0] is the prelude, file[1] the policy file */
+    char *file[HOST_FILES_MAX]; /* file names, in buffers of HOST_FILE_MAX bytes */
 
-    /* in Lua's registry */
-    int tasks_ref, names_ref, modules_ref, base_ref;
+    /* References into the Lua registry. */
+    int tasks_ref, names_ref, modules_ref;
     int function_ref[HOST_FUNCTIONS];
     int node_ref[GROUP_NODES_MAX], group_ref;
-    int none_ref, list_meta_ref; /* an empty list, and what keeps lists from being added to */
+    int none_ref, list_meta_ref; /* a shared empty list; the metatable of read-only lists */
     int probe_meta_ref, action_meta_ref, check_meta_ref, step_meta_ref, view_meta_ref;
-    int health_ref;   /* LUA_NOREF: the policy has none */
-    int declared_ref; /* LUA_NOREF: nobody asks */
+    int health_ref;   /* LUA_NOREF: the policy has no health function */
+    int declared_ref; /* registry reference to the actions' effect names, or LUA_NOREF */
     int probe_ref[GROUP_PROBES_MAX];
     int guard_ref[POLICY_TRANSITIONS_MAX];
     int fence_ref[GROUP_ACTIONS_MAX];
-    struct host_place probe_place[GROUP_PROBES_MAX];
-    struct host_action remediation_action[GROUP_ACTIONS_MAX];
+    struct host_location probe_place[GROUP_PROBES_MAX], remediation_place[GROUP_ACTIONS_MAX];
     int remediation_when_ref[GROUP_ACTIONS_MAX], remediation_run_ref[GROUP_ACTIONS_MAX];
 
-    struct world_request *request; /* [GROUP_PROBES_MAX * nodes]: of plain probes */
-    struct host_setup *setup;      /* NULL: the policy has no checks and no steps */
+    struct world_request *request; /* request of each non-scripted probe: [probe * nodes + node] */
+    struct host_setup *setup;      /* readiness checks and setup steps; NULL: none */
 
-    /* which probes a verdict has read: bit = probe */
-    uint32_t read[GROUP_NODES_MAX], asked[GROUP_NODES_MAX];
-    uint32_t touched; /* of which any field was read, on any node; lint.c empties it */
+    /* Bit masks of the probes that the policy function tested: by .ok or .failed; by .unknown or
+     * .status. */
+    uint32_t read[GROUP_NODES_MAX], read_unknown[GROUP_NODES_MAX];
+    uint32_t touched; /* bit mask of the probes that were read on any node; lint.c resets it */
 
-    int64_t heard_ms[GROUP_NODES_MAX]; /* see policy_heard_ms */
+    int64_t last_reply_ms[GROUP_NODES_MAX];
 
-    bool in_round;           /* verdicts share a budget */
-    uint64_t rest;           /* in the world, until its tasks go on; 0: none */
-    int64_t silent_until_ms; /* no verdict is asked for before: it took too long for something */
-    char silent_why[BATON_ERROR_TEXT_MAX];
-    struct host_notes notes;
-    struct host_memo *memo; /* [(1 + transitions + remediations) * nodes], see memo_of */
-    uint64_t memo_age;      /* rises when policy code ran that may have changed its variables */
-    uint32_t pure_probes;   /* bit: probe whose code changes nothing that outlives it */
-    bool only_ports;        /* A status has said "stopped" only because a port does not answer. */
+    bool in_round;            /* consecutive policy evaluations share one CPU budget */
+    uint64_t resume_timer;    /* timer that resumes the paused Lua tasks; 0: none */
+    int64_t backoff_until_ms; /* after an exceeded limit, policy functions fail until then */
+    char backoff_why[BATON_ERROR_TEXT_MAX];
+    struct host_read_log read_log;
+    struct host_memo *memo;   /* result cache: [(1 + transitions + remediations) * nodes] */
+    uint64_t memo_generation; /* incremented when policy code may have changed its variables */
+    uint32_t pure_probes;     /* bit mask of the probes that change no Lua state */
+    bool only_ports;          /* a status check reported "stopped" from a closed port alone */
 
-    /* for lint.c */
-    bool no_result;               /* The last verdict returned nothing, not even nil. */
-    struct host_fetches *fetches; /* NULL: they are not noted */
+    /* State for lint.c. */
+    bool no_result;               /* the last policy function returned no value, not even nil */
+    struct host_fetches *fetches; /* log of probe accesses; NULL: none is kept */
     int n_odd_times;
     struct host_time odd_time[HOST_ODD_TIMES_MAX];
 
-    lua_State *verdict_co;       /* used again and again */
-    lua_State *running;          /* the coroutine that runs now */
-    struct policy_task *current; /* its task; NULL while loading and in verdicts */
+    lua_State *verdict_co;       /* coroutine for all health, guard and `when` functions */
+    lua_State *running;          /* the running coroutine, or NULL */
+    struct policy_task *current; /* the running Lua task; NULL in loading, guards and `health` */
     struct policy_task *ready;
     int n_tasks;
-    struct policy_task *task[POLICY_TASKS_MAX]; /* NULL: not needed so far */
+    struct policy_task *task[POLICY_TASKS_MAX]; /* reusable task structs; NULL: never used */
 };
 
 static inline struct policy *host_policy(lua_State *L)
@@ -320,30 +299,28 @@ static inline struct policy *host_policy(lua_State *L)
 /* ---- limits.c ---------------------------------------------------------------------- */
 
 void *limits_alloc(void *policy, void *block, size_t old_size, size_t new_size);
-/* Count instructions on this thread and on those made from it; call it again when the
- * loading is over. */
-void limits_watch(lua_State *L);
-/* How often, as slow as it is now. */
-void limits_pace(lua_State *L);
-/* A new entry: the whole budget again. */
-void limits_refill(struct policy *policy);
-/* A C function is about to do work that is worth `n` instructions. [-0, +0] MAY_THROW */
-void limits_charge(lua_State *L, lua_Integer n);
-/* The same for the texts among the arguments, of which a C function reads every byte.
- * [-0, +0] MAY_THROW */
-#define LIMITS_BYTES 16 /* that count for one instruction */
-void limits_charge_texts(lua_State *L);
-/* After something was caught: throw again if a limit was reached. [-0, +0] MAY_THROW */
-void limits_rethrow(lua_State *L, int status);
-/* Until when code that broke a limit in this entry is to rest, so that it has only a small part of
- * the daemon's time: by what it took. Now, where it broke none. */
-int64_t limits_rest_until_ms(const struct policy *policy);
-/* What the cap did not allow, in words. */
-void limits_say_cap(const struct host_limits *limits, char *text, size_t size);
-/* Where the table at `index` was made; false if that is not known. */
-bool limits_birth(lua_State *L, int index, const char **file, int *line);
-/* The table at `copy` counts as made where the one at `index` was. */
-void limits_adopt(lua_State *L, int index, int copy);
+/* Installs the instruction count hook on `L`; new threads inherit it. Call again after loading. */
+void limits_install_hook(lua_State *L);
+/* Shortens the count hook's interval if the Lua call is slow or long strings exist. */
+void limits_adjust_hook_interval(lua_State *L);
+/* Restores the full instruction and CPU budget for a new call into Lua. */
+void limits_reset_budget(struct policy *policy);
+/* Charges `n` instructions for work that a C function is about to do. [-0, +0] MAY_THROW */
+void limits_charge_instructions(lua_State *L, lua_Integer n);
+#define LIMITS_BYTES 16 /* bytes that are charged as one instruction */
+/* Charges the budget for reading every byte of the string arguments. [-0, +0] MAY_THROW */
+void limits_charge_string_args(lua_State *L);
+/* Throws again after a protected call if a limit was exceeded. [-0, +0] MAY_THROW */
+void limits_rethrow_if_exceeded(lua_State *L, int status);
+/* Returns when a policy that exceeded a limit in this Lua call may run again, or else the current
+ * time. The pause grows with the time used, so the policy gets little of the daemon's time. */
+int64_t limits_backoff_until_ms(const struct policy *policy);
+/* Formats the reason why the last allocation was refused. */
+void limits_format_memory_error(const struct host_limits *limits, char *text, size_t size);
+/* Returns where the table at `index` was created; if that is unknown, line 0 of the policy file. */
+struct host_location limits_find_table_location(lua_State *L, int index);
+/* Gives the table at `copy` the source location of the table at `index`. */
+void limits_copy_table_source_line(lua_State *L, int index, int copy);
 
 /* ---- run.c -------------------------------------------------------------------------- */
 
@@ -355,286 +332,286 @@ enum run_end {
 
 struct run_failure {
     enum baton_err code;             /* BATON_INVALID or BATON_LIMIT */
-    bool deliberate;                 /* error() or assert() of the policy */
+    bool deliberate;                 /* raised by the policy's error() or assert() */
     char text[BATON_ERROR_TEXT_MAX]; /* "file:line: …" and the traceback */
 };
 
-/* The only way into Lua: start or resume `co` with `nargs` values on its top.
- * [-(nargs, +1 for the function), +nresults] on co. Never throws. */
-enum run_end run_enter(
+/* Starts or resumes `co` with `nargs` values on top of its stack. All scripts run through this
+ * function. [-(nargs, +1 for the function), +nresults] on `co`. Never throws. */
+enum run_end run_resume_coroutine(
     struct policy *policy, lua_State *co, int nargs, int *nresults, struct run_failure *failure);
 
-/* Call a C function on the main state, protected, with `arg` as light userdata. For
- * what allocates but runs no script. [-0, +0] */
+/* Calls a C function in protected mode on the main state, with `arg` as light userdata. Meant for
+ * code that allocates Lua memory but runs no script. [-0, +0] */
 enum baton_err run_protected(
     struct policy *policy, lua_CFunction function, void *arg, struct baton_error *error);
 
-/* "file:line" of the innermost Lua function on L; outside of prelude.lua if `outside`. */
-void run_where(lua_State *L, bool outside, char *buffer, size_t size);
+/* Formats "file:line" of the innermost Lua function on L, skipping prelude.lua if `outside`. */
+void run_format_location(lua_State *L, bool outside, char *buffer, size_t size);
 
-/* The innermost line of the policy's own file that runs on L; 0 if there is none. */
-int run_own_line(lua_State *L);
+/* Returns the line of the innermost call in the policy file on L's stack, or 0. */
+int run_find_policy_line(lua_State *L);
 
-/* luaL_error with the place of the innermost script outside of prelude.lua. MAY_THROW */
-int run_blame(lua_State *L, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Returns the line at which the policy file defines function `ref`, or else that of its table. */
+int run_find_function_line(const struct policy *policy, int ref);
 
-/* ---- sandbox.c, string_library.c, table_library.c
- * ------------------------------------------------------ */
+/* Raises an error like luaL_error, at the innermost script outside prelude.lua. MAY_THROW */
+int policy_raise_lua_error(lua_State *L, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
-/* The closed global environment. [-0, +0] MAY_THROW */
+/* ---- sandbox.c, string_library.c, table_library.c --------------------------------------- */
+
+/* Creates the restricted global environment. [-0, +0] MAY_THROW */
 void sandbox_open(lua_State *L);
 void string_library_open(lua_State *L);
 void table_library_open(lua_State *L);
-/* Call the function that is the first upvalue, one of Lua's own, with all arguments. MAY_THROW */
-int sandbox_pass_on(lua_State *L);
-/* Let these functions of the table on the top count for the texts they get. [-0, +0] MAY_THROW */
-void sandbox_weigh(lua_State *L, const char *const *names);
-/* find, match, gmatch and gsub into the table on the top. [-0, +0] MAY_THROW */
+/* Calls the wrapped library function (the first upvalue) with all arguments. MAY_THROW */
+int sandbox_call_wrapped_builtin(lua_State *L);
+/* Wraps the named functions of the table on top of the stack, so that their string arguments are
+ * charged to the budget. [-0, +0] MAY_THROW */
+void sandbox_wrap_with_cpu_accounting(lua_State *L, const char *const *names);
+/* Implement core.to_base64, and core.from_base64, which may return nil and a message. */
+int string_library_to_base64(lua_State *L);
+int string_library_from_base64(lua_State *L);
+/* Adds find, match, gmatch and gsub to the table on top of the stack. [-0, +0] MAY_THROW */
 void string_match_open(lua_State *L);
-/* core.deliberate into the table on the top. [-0, +0] MAY_THROW */
-void sandbox_register(lua_State *L);
-/* tostring without addresses. [-0, +1] MAY_THROW */
+/* Adds core.deliberate, core.raise and core.keep_caller to the table on top of the stack.
+ * [-0, +0] MAY_THROW */
+void sandbox_register_functions(lua_State *L);
+/* Converts a value like tostring, but never prints an address. [-0, +1] MAY_THROW */
 const char *sandbox_tostring(lua_State *L, int index);
-/* Was the error that is being thrown, or of which L died, raised by error() or assert() in
- * the function at `level`? Else a rule of Lua or of the host was broken. */
-bool sandbox_deliberate(lua_State *L, int level);
-
-/* ---- policy.c ------------------------------------------------------------------------- */
-
-/* Primitives of site, time and log into the table on the top. [-0, +0] MAY_THROW */
-void policy_register(lua_State *L);
+/* Returns true if the current error of L was raised by error() or assert() at stack level `level`,
+ * and false if it is a runtime error of Lua or of the host. */
+bool sandbox_is_from_error_or_assert(lua_State *L, int level);
 
 /* ---- module.c ------------------------------------------------------------------------- */
 
-/* The text counts for policy_digest. */
-void module_digest(struct policy *policy, const char *text, size_t len);
+/* Adds a source file to policy->digest, unless the built-in preflight checks are loading. */
+void module_add_to_policy_hash(struct policy *policy, const char *text, size_t len);
 
-/* Room for the name of one more file. */
-void module_add_file(struct policy *policy);
+/* Allocates the name buffer for one more source file. */
+void module_allocate_file_name(struct policy *policy);
 
-/* The text of the file in `slot` as a function, or the error. Only what was compiled here is ever
- * read as bytecode. Returns as lua_load. [-0, +1] */
+/* Compiles `text`, the source of file `slot`, and pushes the function or the error. Bytecode is
+ * accepted only from this function's own cache. Returns the status of lua_load. [-0, +1] */
 int module_compile(lua_State *L, int slot, const char *text, size_t len);
 
-/* Read and compile module `name`. [-0, +1] MAY_THROW */
+/* Reads and compiles the module `name`. [-0, +1] MAY_THROW */
 void module_load(lua_State *L, const char *name, int slot);
 
-/* require(name), for scripts. */
+/* Implements require(name) for scripts. */
 int module_require(lua_State *L);
-/* The global script_file. MAY_THROW */
+/* Implements the global script_file(name). MAY_THROW */
 int module_read_script(lua_State *L);
 
 /* ---- task_slots.c ------------------------------------------------------------------------ */
 
-/* A free slot with a coroutine on whose stack is room for `room` values; taken by
- * task_take. [-0, +0] MAY_THROW */
-struct policy_task *task_find(lua_State *L, struct policy *policy, int room);
-void task_take(struct policy *policy, struct policy_task *task);
-/* To be resumed, or not any more. */
-void task_ready(struct policy_task *task);
-void task_unready(struct policy_task *task);
-/* Nothing is to happen to this task any more: no request, no timer, no branch. */
-void task_quiet(struct policy_task *task);
-/* Nothing is allocated. */
+/* Returns an unused task struct whose coroutine has stack space for `room` values. It stays unused
+ * until task_claim_slot. [-0, +0] MAY_THROW */
+struct policy_task *task_find_free_slot(lua_State *L, struct policy *policy, int room);
+void task_claim_slot(struct policy *policy, struct policy_task *task);
+/* Add a task to the queue of tasks to resume, or remove it from the queue. */
+void task_mark_ready(struct policy_task *task);
+void task_clear_ready(struct policy_task *task);
+/* Cancels the task's request and timer, frees its child tasks, and takes it off the ready queue. */
+void task_cancel_requests_and_children(struct policy_task *task);
+/* Marks the task struct as free for reuse. Never allocates memory. */
 void task_free(struct policy_task *task);
 
 /* ---- task.c, wait.c --------------------------------------------------------------------- */
 
-struct policy_task *task_root(struct policy_task *task);
-/* Code of the policy has ended, and broke a limit, says `why`: tasks and verdicts rest for a while.
- */
-void task_rest(struct policy *policy, const char *why);
-/* A branch of `parent` that will call the function below the `nargs` values on the top.
+struct policy_task *task_find_root(struct policy_task *task);
+/* Pauses all of the policy's Lua code if its last call exceeded a limit. `why` is the error. */
+void task_pause_all_if_over_cpu_limit(struct policy *policy, const char *why);
+/* Creates a child task of `parent` that will call the function below the top `nargs` values.
  * [-(nargs + 1), +0] MAY_THROW */
-struct policy_task *task_branch(lua_State *L, struct policy_task *parent, int nargs);
-/* It ends after so long, whatever it does. */
-void task_limit(struct policy_task *task, int64_t span_ms);
-/* Start a request; the task is resumed with its result. */
-void task_ask(struct policy_task *task, struct world_request *request);
+struct policy_task *task_create_child(lua_State *L, struct policy_task *parent, int nargs);
+void task_set_timeout(struct policy_task *task, int64_t span_ms);
+/* Starts an asynchronous I/O request; the task's coroutine is resumed with the result. */
+void task_start_request(struct policy_task *task, struct world_request *request);
 
-/* core.wait, parallel, deadline, note into the table on the top. [-0, +0] MAY_THROW */
-void wait_register(lua_State *L);
-/* Does `function` pass on what a branch raised by error() or assert()? */
-bool wait_passes_on(lua_State *L, lua_CFunction function);
+/* Adds wait, parallel, deadline and note to the table on top of the stack. [-0, +0] MAY_THROW */
+void wait_register_functions(lua_State *L);
+/* Returns true if `function` is rethrowing a branch's error from error() or assert(). */
+bool wait_is_rethrowing_script_error(lua_State *L, lua_CFunction function);
 
 /* ---- request.c ------------------------------------------------------------------------ */
 
-/* Read the request table on the top; `node` is for whom, or GROUP_NOBODY: as the table says.
- * Strings are borrowed from the table, arrays from what is pushed. [-0, +1] MAY_THROW */
-void request_read(lua_State *L, enum world_kind kind, int node, struct world_request *request);
-enum world_kind request_kind(lua_State *L, const char *name); /* MAY_THROW */
-/* [-0, +1] MAY_THROW */
+/* Parses the request table on top of the stack. `node` overrides the table's node unless it is
+ * GROUP_NOBODY. Strings are borrowed from the table; the pushed value owns the arrays. [-0, +1]
+ * MAY_THROW */
+void request_read_from_lua_table(
+    lua_State *L, enum world_kind kind, int node, struct world_request *request);
+enum world_kind request_parse_kind(lua_State *L, const char *name); /* MAY_THROW */
+/* Pushes a request's result as a Lua table. [-0, +1] MAY_THROW */
 void request_push_result(lua_State *L, const struct world_result *result);
 
 /* ---- setting.c -------------------------------------------------------------------------- */
 
-/* Where the configuration sets the site's parameter `index`; NULL if it comes from elsewhere. */
-const struct site_origin *setting_origin(const struct site *site, int index);
-/* If `co` died because lua/settings.lua refused a setting, say so and return true. Allocates
- * nothing in Lua. [-0, +0] */
-bool setting_explain(lua_State *co, struct text_buffer *sentence);
-/* A policy that reads `param` itself refuses no setting: warn of those that are nearly one that its
- * text `source` reads. Returns how many. */
-int setting_warn(const struct policy *policy, const char *source, lint_found_fn *found, void *arg);
+/* Returns the configuration line that sets parameter `index`, or NULL if it is set elsewhere. */
+const struct site_origin *setting_source_location(const struct site *site, int index);
+/* Formats the error and returns true if `co` failed because lua/settings.lua rejected a setting.
+ * Allocates no Lua memory. [-0, +0] */
+bool setting_format_error(lua_State *co, struct text_buffer *sentence);
 
-/* ---- time_units.c, probe_condition.c, dry_run.c: for lint.c
- * ------------------------------------------ */
+/* ---- time_units.c, probe_condition.c, dry_run.c: helpers of lint.c --------------------- */
 
-/* Does this time, given in seconds for `key`, look like a number of milliseconds? */
+/* Returns true if the duration for `key`, given in seconds, was probably meant as milliseconds. */
 bool time_units_look_like_ms(const char *key, int64_t ms);
-/* If so, add it to policy->odd_time. `own_line` is the line of the policy's own file that gave it,
- * or 0. */
-void time_units_note(struct policy *policy, const char *key, int64_t ms, int own_line);
-/* Warn of each, at the line of `source`, the policy's text, or of the configuration that has the
- * number. Returns how many. */
-int time_units_warn(struct policy *policy, const char *source, lint_found_fn *found, void *arg);
-/* core.note_seconds into the table on the top. [-0, +0] MAY_THROW */
-void time_units_register(lua_State *L);
+/* Adds the duration to policy->odd_time if it looks like milliseconds. `own_line` is its line in
+ * the policy file, or 0. */
+void time_units_record_if_likely_ms(
+    struct policy *policy, const char *key, int64_t ms, int own_line);
+/* Implements core.note_seconds(key, seconds), which guards call with their durations. */
+int time_units_record_lua_arg_if_ms(lua_State *L);
 
 struct host_condition {
-    int probe, line; /* line 0: not in the policy's own file */
-    bool breaks;     /* The verdict returns the probe itself, which is an error. */
+    int probe, line; /* a probe used as a boolean, and its policy line (0: in another file) */
+    bool breaks;     /* the policy function returns the probe object, which is an error */
 };
-/* Does this verdict take a probe for true or false? Probes with a bit in `known` are passed over.
- */
-bool probe_condition_find(
+/* Finds a probe that a policy function uses as a boolean, except those in the mask `known`. */
+bool find_probe_used_as_boolean(
     struct policy *policy, enum host_verdict kind, int index, int node, uint32_t known,
     struct host_condition *found);
-/* While policy->fetches is set: a script fetches a probe of a node. True if a stand-in was pushed
- * for it. [-0, +(0|1)] */
-bool probe_condition_fetched(lua_State *L, int probe);
-/* While policy->fetches is set: a script reads a field of a probe. */
-void probe_condition_read(struct host_fetches *fetches, int probe);
+/* Records in policy->fetches that a script fetches a node's probe. Returns true if a substitute
+ * value was pushed instead of the probe. [-0, +(0|1)] */
+bool probe_condition_log_probe_access(lua_State *L, int probe);
+/* Records in `fetches` that a script reads a field of a probe. */
+void probe_condition_log_field_read(struct host_fetches *fetches, int probe);
 
-#define HOST_DRY_TURNS_MAX 64 /* answers to one task */
+#define HOST_DRY_TURNS_MAX 64 /* maximum number of results delivered in one dry run */
 struct host_dry {
-    /* Set by the caller. Requests that get an answer get a no. */
-    bool silent;            /* No request gets an answer. */
-    int unanswered_command; /* This one, counted from 1, gets none, nor what follows it; 0: none. */
-    /* What came of it. */
+    /* Input of the dry run, set by the caller. Every request that is answered fails. */
+    bool silent;            /* all requests time out */
+    int unanswered_command; /* requests time out from this command on (counted from 1); 0: never */
+    /* Output of the dry run. */
     bool ended;
-    enum group_outcome outcome; /* if it has ended */
-    int commands;               /* requests that are no connection and no sleep */
-    int line; /* of the policy's own file that made a request without an answer; 0: none */
+    enum group_outcome outcome; /* result of the script; valid if `ended` */
+    int commands;               /* number of requests other than connections and sleeps */
+    struct baton_error error;   /* the bug that ended the script; empty text: none */
+    int line; /* line in the policy file that made an unanswered request; 0: none */
 };
-/* Run a task for the first node. Nothing reaches the policy's world. */
-void dry_run(struct policy *policy, enum policy_entry entry, int index, struct host_dry *dry);
+/* Runs a policy script for the first node with simulated I/O, so that no real request is made. */
+void dry_run_task(struct policy *policy, enum policy_entry entry, int index, struct host_dry *dry);
 
-/* ---- client_endpoint.c
- * ---------------------------------------------------------------------------- */
+/* ---- client_endpoint.c ------------------------------------------------------------------ */
 
-/* The probe at `index` may say where the clients come. [-0, +0] MAY_THROW */
-void client_endpoint_read(lua_State *L, int index);
+/* Takes the clients' address and port from the request of a probe of the floating address. The
+ * request's table is at `index`. [-0, +0] MAY_THROW */
+void client_endpoint_set_from_probe(lua_State *L, int index, const struct world_request *request);
 
-/* ---- tripwire_request.c
- * ----------------------------------------------------------------------------- */
+/* ---- tripwire_request.c ----------------------------------------------------------------- */
 
-/* `tripwire` of the probe at `index`. [-0, +0] MAY_THROW */
-void tripwire_request_read(lua_State *L, int index, struct policy_probe *into);
+/* Reads whether the probe at `index` watches its service for a sudden exit. [-0, +0] MAY_THROW */
+void tripwire_read_probe_setting(lua_State *L, int index, struct policy_probe *into);
 
 /* ---- fields.c, table.c, probes.c ------------------------------------------------------------- */
 
-/* core.make into the table on the top. [-0, +0] MAY_THROW */
-void table_register(lua_State *L);
-/* Where the table at `index` was made. [-0, +0] */
-struct host_place table_place(lua_State *L, int index);
-/* Read what the policy's file returned, on the top. [-0, +0] MAY_THROW */
-void table_read(lua_State *L);
+/* Adds core.make and core.refuse to the table on top of the stack. [-0, +0] MAY_THROW */
+void table_register_object_constructors(lua_State *L);
+/* Reads the table that the policy file returned, from the top of the stack. [-0, +0] MAY_THROW */
+void table_read_policy_definition(lua_State *L);
 void probes_read(lua_State *L, int index);
-/* Has its kind this field set, in `kinds` of prelude.lua? [-0, +0] MAY_THROW */
-bool probes_is(lua_State *L, int index, const char *trait);
+/* Tests the flag `trait` in the probe type's definition in prelude.lua. [-0, +0] MAY_THROW */
+bool probes_type_has_flag(lua_State *L, int index, const char *trait);
 
-/* Raise "file:line: …" with the place where the table at `index` was made. MAY_THROW */
-int table_fail(lua_State *L, int index, const char *format, ...)
+/* Raises "file:line: …" with the location that created the table at `index`. MAY_THROW */
+int table_raise_error(lua_State *L, int index, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Refuse a table with a metatable of the script's own: reading a field would run code, which could
- * take away what was read before. [-0, +0] MAY_THROW */
-void table_plain(lua_State *L, int index, const char *what);
-/* The text at `index`, or NULL; it stays as long as the policy, whatever becomes of the table that
- * it was found in. [-0, +0] MAY_THROW */
-const char *table_anchor(lua_State *L, int index);
-/* Refuse keys of the table at `index` that are not in `keys` (ends with NULL), and a table that is
- * not plain. MAY_THROW */
-void table_keys(lua_State *L, int index, const char *what, const char *const *keys);
-/* Fields of the table at `index`. [-0, +0] MAY_THROW */
-int64_t table_ms(lua_State *L, int index, const char *key, double otherwise, double min);
-int table_int(lua_State *L, int index, const char *key, int otherwise, int min, int max);
-bool table_bool(lua_State *L, int index, const char *key, bool otherwise);
-/* Index of the word in `words` (ends with NULL). */
-int table_word(lua_State *L, int index, const char *key, const char *const *words, int otherwise);
-/* Is the value at `index` an object that core.make made with this metatable? */
-bool table_is(lua_State *L, int index, int meta_ref);
-
-/* ---- string_library.c: base64
- * ----------------------------------------------------------------------- */
-
-/* to_base64 and from_base64 into the table on the top. [-0, +0] MAY_THROW */
-void bytes_register(lua_State *L);
+/* Rejects a table with a metatable set by the script: reading a field would run code, which could
+ * free strings that were read earlier. [-0, +0] MAY_THROW */
+void table_check_no_metatable(lua_State *L, int index, const char *what);
+/* Returns the string at `index`, or NULL for another type. A registry reference keeps the string
+ * alive as long as the policy. [-0, +0] MAY_THROW */
+const char *table_anchor_string(lua_State *L, int index);
+/* Rejects the table at `index` if it has a key that is not in the NULL-terminated list `keys`, or a
+ * metatable set by the script. MAY_THROW */
+void table_check_keys(lua_State *L, int index, const char *what, const char *const *keys);
+/* Read a field of the table at `index`, with `otherwise` as the default. [-0, +0] MAY_THROW */
+int64_t table_get_duration_ms(
+    lua_State *L, int index, const char *key, double otherwise, double min);
+int table_get_int(lua_State *L, int index, const char *key, int otherwise, int min, int max);
+bool table_get_bool(lua_State *L, int index, const char *key, bool otherwise);
+/* Returns true if the field is a function, and false if it is nil. The error for another type says
+ * that the field must be a `signature`. [-0, +0] MAY_THROW */
+bool table_has_function(lua_State *L, int index, const char *key, const char *signature);
+/* Returns the position of `word` in the NULL-terminated list `words`, or -1. */
+int table_find_word(const char *const *words, const char *word);
+/* Sets a field of the table on top of the stack; NULL gives nil. [-0, +0] MAY_THROW */
+void table_set_string(lua_State *L, const char *key, const char *value);
+/* Returns the position of the field's value in the NULL-terminated list `words`. */
+int table_get_choice(
+    lua_State *L, int index, const char *key, const char *const *words, int otherwise);
+/* Returns true if the value at `index` is a table with the metatable `meta_ref`. */
+bool table_has_metatable(lua_State *L, int index, int meta_ref);
 
 /* ---- resources.c -------------------------------------------------------------------------- */
 
-/* Read `resources` of the policy's table at `index`. [-0, +0] MAY_THROW */
+/* Reads `resources` of the policy's table at `index`. [-0, +0] MAY_THROW */
 void resources_read(lua_State *L, int index);
-/* Read what List:status of lua/resource_list.lua returns. False if the value at `index` is not
- * that. Allocates nothing in Lua. [-0, +0] */
+/* Parses the result of List:status (lua/resource_list.lua) at `index`. Returns false if the value
+ * is not a table. Allocates no Lua memory. [-0, +0] */
 bool resources_read_status(lua_State *L, int index, struct group_status *status);
 
-/* start_record.c: adds its primitives to the table on the top. [-0, +0] MAY_THROW */
-void start_record_register(lua_State *L);
+/* Adds the primitives of start_record.c to the table on top of the stack. [-0, +0] MAY_THROW */
+void start_record_register_functions(lua_State *L);
 
 /* ---- setup.c ------------------------------------------------------------------------------ */
 
-/* core.memo into the table on the top. [-0, +0] MAY_THROW */
-void setup_register(lua_State *L);
-/* Read checks, cluster, init and migrate of the policy's table at `index`. [-0, +0] MAY_THROW */
-void setup_read(lua_State *L, int index);
-/* What an entry of POLICY_CHECK to POLICY_STEP_UNDO runs: its object in the registry, and the
- * function that is called with it. */
-int setup_item(
-    const struct policy *policy, enum policy_entry entry, int index, enum host_function *function);
+/* Implements core.memo(step, node or nil): returns the undo data that a setup step saved for that
+ * node. The data of a step without a node is stored under the first node. */
+int setup_push_step_undo_data(lua_State *L);
+/* Reads the readiness checks, `baton cluster` columns and setup steps. [-0, +0] MAY_THROW */
+void setup_read_checks_and_steps(lua_State *L, int index);
+/* Returns the registry reference of the check or step that `entry` (POLICY_CHECK to
+ * POLICY_STEP_UNDO) runs. */
+int setup_get_check_or_step_lua_ref(
+    const struct policy *policy, enum policy_entry entry, int index);
 
 /* ---- verdict.c ------------------------------------------------------------------------ */
 
-/* Let go of the verdicts' coroutine and all that its stack holds; the next verdict makes
- * another. Its slot is in the array part of its table, so nothing is allocated. [-0, +0] */
-void verdict_drop(struct policy *policy);
-/* What was said last, or the policy asked anew. */
-enum baton_err verdict_ask(
+/* Creates policy->verdict_co. Returns 0, so that run_protected can call it. [-0, +0] MAY_THROW */
+int verdict_create_coroutine(lua_State *L);
+/* Releases the coroutine of health functions and guards; the next evaluation creates a new one.
+ * Allocates nothing, because the reference is in a table's array part. [-0, +0] */
+void verdict_release_coroutine(struct policy *policy);
+/* Returns the result of a health, guard or `when` function: cached if still valid, else fresh. */
+enum baton_err verdict_evaluate_cached(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct policy_verdict *verdict, struct baton_error *error);
 
 /* ---- memo.c ----------------------------------------------------------------------------
  *
- * A verdict is a function of what it reads. While it runs, each read of the group is noted
- * with its value; as long as all of them have these values it is not asked again: its word
- * is the same. It is asked again all the same when policy code other than a verdict ran
- * meanwhile, unless that code is pure (`pure = true` of a probe): it may have changed a
- * variable of the policy. A verdict that asked for the time of day, for a random number, that
- * wrote a log line, or that read more than HOST_READS_MAX fields is never kept. Ages
- * (health_for …) are kept for as long as the clock stands; if the verdict says when it may change,
- * until then, and for a second at most.
+ * The verdict cache. Each field of the group that a verdict reads is recorded with its value, and
+ * the result is reused while all these values are unchanged. Running a task invalidates the cache,
+ * because the task may change the policy's variables, unless the task is pure (`pure = true` in a
+ * probe). A verdict is never cached if it read the time or a random number, wrote to the log, or
+ * read more than HOST_READS_MAX fields. A verdict that read an age (such as health_for) expires
+ * when the clock advances; if it returned the time at which it may change, it expires then, but
+ * after one second at the latest.
  *
- * So verdicts may read what tasks leave behind, but leave nothing for one another: one that
- * counts its own calls counts too few.
- */
+ * Verdicts may therefore read variables that tasks set, but must not set any themselves: a verdict
+ * that counts its own calls would miss the cached ones. */
 
-/* Room for the memos of a policy that is loaded. */
-void memo_start(struct policy *policy);
-void memo_stop(struct policy *policy);
-struct host_memo *memo_of(struct policy *policy, enum host_verdict verdict, int index, int node);
-/* Is the kept verdict still the word? */
-bool memo_recall(
+/* Allocates the cache for the results of a policy's health, guard and `when` functions. */
+void memo_init_cache(struct policy *policy);
+void memo_free_cache(struct policy *policy);
+struct host_memo *memo_find_cache_entry(
+    struct policy *policy, enum host_verdict verdict, int index, int node);
+/* Copies a policy function's cached result to `*verdict` and returns true, if still valid. */
+bool memo_get_cached_verdict(
     const struct policy *policy, const struct host_memo *memo, struct policy_verdict *verdict);
-/* From now on what is read is noted, until memo_keep: with the verdict, or NULL where it came
- * to none. */
-void memo_begin(struct policy *policy);
-void memo_keep(struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict);
-/* A bit for each probe that has failed there. */
-uint32_t memo_failed(const struct group *group, int node);
-/* The verdict that runs, if any, reads this. `node` and `probe` are 0 if they mean nothing. */
-void memo_note(struct policy *policy, enum host_what what, int node, int probe);
-/* The verdict that runs is not to be kept. */
-void memo_never(struct policy *policy);
+/* Starts recording which fields a policy function reads. memo_store_verdict ends the recording; its
+ * `verdict` is NULL if the evaluation failed. */
+void memo_begin_recording_field_reads(struct policy *policy);
+void memo_store_verdict(
+    struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict);
+/* Returns a bit mask of the probes that have failed on `node`. */
+uint32_t memo_failed_probe_mask(const struct group *group, int node);
+/* Records that the running policy function, if any, read a field. Unused indexes are 0. */
+void memo_record_field_read(struct policy *policy, enum host_read_kind what, int node, int probe);
+/* Prevents the result of the running policy function from being cached. */
+void memo_mark_uncacheable(struct policy *policy);
 
 /* ---- facts.c -------------------------------------------------------------------------- */
 
@@ -644,25 +621,27 @@ enum facts_of {
     FACTS_GROUP,
 };
 
-/* A table from their names to their numbers. [-0, +1] MAY_THROW */
-void facts_push_names(lua_State *L, enum facts_of what);
-/* What a fact is worth now; the running verdict is noted to have read it. [-0, +1] MAY_THROW */
-int facts_push_probe(lua_State *L, int node, int probe, int fact);
-int facts_push_node(lua_State *L, int node, int fact);
-int facts_push_group(lua_State *L, int fact);
-/* There is none of this name: say which there are. MAY_THROW, always does */
-int facts_refuse(lua_State *L, enum facts_of what, const char *name);
+/* Pushes a table from field names of a group, node or probe to their IDs. [-0, +1] MAY_THROW */
+void facts_push_field_name_to_id_map(lua_State *L, enum facts_of what);
+/* Push a field's current value, and record the read for the result cache. [-0, +1] MAY_THROW */
+int facts_push_probe_field(lua_State *L, int node, int probe, int id);
+int facts_push_node_field(lua_State *L, int node, int id);
+int facts_push_group_field(lua_State *L, int id);
+/* Pushes name-value pairs as a table. [-0, +1] MAY_THROW */
+void facts_push_name_value_table(lua_State *L, const struct world_pair *pair, int count);
+/* Raises an error for an unknown field name, listing the valid names. MAY_THROW, never returns */
+int facts_raise_unknown_field(lua_State *L, enum facts_of what, const char *name);
 
 /* ---- view.c --------------------------------------------------------------------------- */
 
-/* Make the views of group and nodes; core.group, core.nodes, core.method into the table
- * on the top. [-0, +0] MAY_THROW */
-void view_register(lua_State *L);
-/* Give all nodes a view of probe `probe`, whose name is on the top. [-0, +0] MAY_THROW */
-void view_add_probe(lua_State *L, int probe);
-/* Is the name on the top a field or method of nodes? [-0, +0] */
-bool view_has_name(lua_State *L);
-/* Index of the node whose view is at `index`, GROUP_NOBODY if it is something else. */
-int view_node(lua_State *L, int index);
+/* Creates the Lua objects (views) of the group and its nodes, and adds core.group and core.method
+ * to the table on top of the stack. [-0, +0] MAY_THROW */
+void view_register_objects(lua_State *L);
+/* Adds `probe` to each node's Lua object, under the name on the stack. [-0, +0] MAY_THROW */
+void view_add_probe_to_nodes(lua_State *L, int probe);
+/* Returns true if nodes have a field or method with the name on top of the stack. [-0, +0] */
+bool view_node_has_field(lua_State *L);
+/* Returns the index of the node whose Lua object is at `index`, or else GROUP_NOBODY. */
+int view_get_node_index(lua_State *L, int index);
 
 #endif

@@ -4,21 +4,11 @@
 #include <assert.h>
 #include <string.h>
 
-#define WORDS_KEPT_MS 1000 /* "healthy for 12 s of 600 s" is said anew after this time */
+#define REASON_CACHE_MS 1000 /* maximum age of a cached reason like "healthy for 12 s of 600 s" */
 
-/* ---- What a field of group, node or probe is worth now; of an age, when it began ---------- */
+/* ---- Current values of fields; an age is represented by its start time ------------------- */
 
-static uint64_t of_text(const char *text) /* FNV-1a */
-{
-    uint64_t hash = 0xcbf29ce484222325u;
-
-    for (; *text != '\0'; text++) {
-        hash = (hash ^ (unsigned char)*text) * 0x100000001b3u;
-    }
-    return hash;
-}
-
-static uint64_t of_number(double number)
+static uint64_t double_to_bits(double number)
 {
     uint64_t bits;
 
@@ -26,7 +16,7 @@ static uint64_t of_number(double number)
     return bits;
 }
 
-static uint64_t of_moves(const struct group *group)
+static uint64_t hash_move_times(const struct group *group)
 {
     uint64_t hash = (uint64_t)group->n_moves;
 
@@ -36,19 +26,19 @@ static uint64_t of_moves(const struct group *group)
     return hash;
 }
 
-static uint64_t of_health(const struct group *group, const struct host_read *read)
+static uint64_t get_probe_field_value(const struct group *group, const struct host_read *read)
 {
     const struct group_health *health = &group->node[read->node].health[read->probe];
 
-    switch ((enum host_what)read->what) {
+    switch ((enum host_read_kind)read->what) {
     case READ_STATUS:
         return (uint64_t)health->status << 1 | health->resting;
     case READ_LATENCY:
         return (uint64_t)health->latency_us;
     case READ_VALUE:
-        return of_number(health->value);
+        return double_to_bits(health->value);
     case READ_DETAIL:
-        return of_text(health->detail);
+        return text_hash(TEXT_HASH, health->detail);
     case READ_RUN:
         return (uint64_t)health->run;
     case READ_SINCE_AGE:
@@ -58,12 +48,12 @@ static uint64_t of_health(const struct group *group, const struct host_read *rea
     case READ_LAST:
         return health->last;
     default:
-        assert(!"no field of a probe");
+        assert(!"unknown field of a probe result");
         return 0;
     }
 }
 
-uint32_t memo_failed(const struct group *group, int node)
+uint32_t memo_failed_probe_mask(const struct group *group, int node)
 {
     uint32_t failed = 0;
 
@@ -75,11 +65,11 @@ uint32_t memo_failed(const struct group *group, int node)
     return failed;
 }
 
-static uint64_t worth(const struct group *group, const struct host_read *read)
+static uint64_t get_field_value(const struct group *group, const struct host_read *read)
 {
     const struct group_node *node = &group->node[read->node];
 
-    switch ((enum host_what)read->what) {
+    switch ((enum host_read_kind)read->what) {
     case READ_OWNER:
         return (uint64_t)group->owner;
     case READ_EPOCH:
@@ -87,85 +77,85 @@ static uint64_t worth(const struct group *group, const struct host_read *read)
     case READ_PAUSED:
         return group->paused;
     case READ_MOVES:
-        return of_moves(group);
+        return hash_move_times(group);
     case READ_STATE:
         return node->state;
     case READ_STATE_WHY:
-        return of_text(node->state_why);
+        return text_hash(TEXT_HASH, node->state_why);
     case READ_STATE_AGE:
         return (uint64_t)node->state_since_ms;
     case READ_HEALTHY:
         return node->healthy;
     case READ_HEALTH_WHY:
-        return of_text(node->health_why);
+        return text_hash(TEXT_HASH, node->health_why);
     case READ_HEALTH_AGE:
         return (uint64_t)node->health_since_ms;
     case READ_RUNNING:
         return node->running;
     case READ_STATUS_WHY:
-        return of_text(node->status_why);
+        return text_hash(TEXT_HASH, node->status_why);
     case READ_CLEAR:
-        return group_is_clear(node);
-    case READ_WANTED: /* and why: it changes with every alarm that is heard */
-        return group_wanted(group, read->node, FSM_PROMOTE) ||
-                       group_wanted(group, read->node, FSM_RECLAIM)
-                   ? of_text(group->alerts.why)
+        return group_is_confirmed_stopped(node);
+    case READ_REQUESTED_MOVE: /* hashes the reason for the move, which changes with every alarm */
+        return group_is_move_requested_by_alert(group, read->node, FSM_PROMOTE) ||
+                       group_is_move_requested_by_alert(group, read->node, FSM_RECLAIM)
+                   ? text_hash(TEXT_HASH, group->alerts.why)
                    : 0;
     case READ_FAILED:
-        return memo_failed(group, read->node);
+        return memo_failed_probe_mask(group, read->node);
     default:
-        return of_health(group, read);
+        return get_probe_field_value(group, read);
     }
 }
 
-/* ---- Notes of a verdict that runs ---------------------------------------------------------- */
+/* ---- Recording the reads of the running verdict ------------------------------------------- */
 
-static bool is_age(const struct policy *policy, enum host_what what)
+static bool is_time_dependent_field(const struct policy *policy, enum host_read_kind what)
 {
     return what == READ_STATE_AGE || what == READ_HEALTH_AGE || what == READ_SINCE_AGE ||
            what == READ_SEEN_AGE || (what == READ_MOVES && policy->group->n_moves > 0);
 }
 
-void memo_note(struct policy *policy, enum host_what what, int node, int probe)
+void memo_record_field_read(struct policy *policy, enum host_read_kind what, int node, int probe)
 {
-    struct host_notes *notes = &policy->notes;
+    struct host_read_log *read_log = &policy->read_log;
     struct host_read read = {.what = (uint8_t)what, .node = (uint8_t)node, .probe = (uint8_t)probe};
 
-    if (!notes->open || what == READ_CONSTANT) {
+    if (!read_log->open || what == READ_CONSTANT) {
         return;
     }
-    notes->aged = notes->aged || is_age(policy, what);
-    for (int i = 0; i < notes->count; i++) {
-        const struct host_read *old = &notes->read[i];
+    read_log->read_age = read_log->read_age || is_time_dependent_field(policy, what);
+    for (int i = 0; i < read_log->count; i++) {
+        const struct host_read *old = &read_log->read[i];
 
         if (old->what == read.what && old->node == read.node && old->probe == read.probe) {
             return;
         }
     }
-    if (notes->count == HOST_READS_MAX) {
-        notes->lasting = false;
+    if (read_log->count == HOST_READS_MAX) {
+        read_log->cacheable = false;
         return;
     }
-    read.value = worth(policy->group, &read);
-    notes->read[notes->count++] = read;
+    read.value = get_field_value(policy->group, &read);
+    read_log->read[read_log->count++] = read;
 }
 
-void memo_never(struct policy *policy)
+void memo_mark_uncacheable(struct policy *policy)
 {
-    policy->notes.lasting = false;
+    policy->read_log.cacheable = false;
 }
 
-/* ---- Verdicts that are kept ------------------------------------------------------------------ */
+/* ---- Cache entries ------------------------------------------------------------------------ */
 
-void memo_start(struct policy *policy)
+void memo_init_cache(struct policy *policy)
 {
     int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remediations;
 
     policy->memo =
-        memory_zeroed((size_t)verdicts * (size_t)policy->site->n_nodes, sizeof policy->memo[0]);
+        memory_calloc((size_t)verdicts * (size_t)policy->site->n_nodes, sizeof policy->memo[0]);
 }
 
-void memo_stop(struct policy *policy)
+void memo_free_cache(struct policy *policy)
 {
     int verdicts = 1 + policy->table.n_transitions + policy->table.rules.n_remediations;
 
@@ -175,7 +165,8 @@ void memo_stop(struct policy *policy)
     memory_free(policy->memo);
 }
 
-struct host_memo *memo_of(struct policy *policy, enum host_verdict verdict, int index, int node)
+struct host_memo *memo_find_cache_entry(
+    struct policy *policy, enum host_verdict verdict, int index, int node)
 {
     int row = 0;
 
@@ -192,62 +183,66 @@ struct host_memo *memo_of(struct policy *policy, enum host_verdict verdict, int 
     return &policy->memo[row * policy->site->n_nodes + node];
 }
 
-bool memo_recall(
+bool memo_get_cached_verdict(
     const struct policy *policy, const struct host_memo *memo, struct policy_verdict *verdict)
 {
-    if (!memo->kept || memo->age != policy->memo_age || policy->group->now_ms >= memo->until_ms) {
+    if (!memo->valid || memo->generation != policy->memo_generation ||
+        policy->group->now_ms >= memo->until_ms) {
         return false;
     }
     for (int i = 0; i < memo->count; i++) {
-        if (worth(policy->group, &memo->read[i]) != memo->read[i].value) {
+        if (get_field_value(policy->group, &memo->read[i]) != memo->read[i].value) {
             return false;
         }
     }
-    /* Not the room behind the words: this is what is done most often. */
+    /* This is the hot path, so copy only the used part of the `why` buffer. */
     verdict->answer = memo->verdict.answer;
     verdict->again_ms = memo->verdict.again_ms;
     memcpy(verdict->why, memo->verdict.why, strlen(memo->verdict.why) + 1);
     return true;
 }
 
-void memo_begin(struct policy *policy)
+void memo_begin_recording_field_reads(struct policy *policy)
 {
-    policy->notes.open = policy->notes.lasting = true;
-    policy->notes.aged = false;
-    policy->notes.count = 0;
+    policy->read_log.open = policy->read_log.cacheable = true;
+    policy->read_log.read_age = false;
+    policy->read_log.count = 0;
 }
 
-/* A verdict that has read an age may change at any moment, unless it says when. */
-static int64_t kept_until_ms(const struct policy *policy, const struct policy_verdict *verdict)
+/* Returns when a cached result expires: in 1 ms if it depends on an age and set no again_ms. */
+static int64_t compute_cache_expiry_ms(
+    const struct policy *policy, const struct policy_verdict *verdict)
 {
     int64_t now_ms = policy->group->now_ms;
 
     if (verdict->again_ms == GROUP_NEVER_MS) {
-        return policy->notes.aged ? now_ms + 1 : GROUP_NEVER_MS;
+        return policy->read_log.read_age ? now_ms + 1 : GROUP_NEVER_MS;
     }
-    return verdict->again_ms < now_ms + WORDS_KEPT_MS ? verdict->again_ms : now_ms + WORDS_KEPT_MS;
+    return verdict->again_ms < now_ms + REASON_CACHE_MS ? verdict->again_ms
+                                                        : now_ms + REASON_CACHE_MS;
 }
 
-void memo_keep(struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict)
+void memo_store_verdict(
+    struct policy *policy, struct host_memo *memo, const struct policy_verdict *verdict)
 {
-    struct host_notes *notes = &policy->notes;
-    size_t size = (size_t)notes->count * sizeof notes->read[0];
+    struct host_read_log *read_log = &policy->read_log;
+    size_t size = (size_t)read_log->count * sizeof read_log->read[0];
 
-    notes->open = false;
-    memo->kept = false;
-    if (verdict == NULL || !notes->lasting) {
+    read_log->open = false;
+    memo->valid = false;
+    if (verdict == NULL || !read_log->cacheable) {
         return;
     }
-    if (notes->count > memo->size) {
+    if (read_log->count > memo->size) {
         memo->read = memory_resize(memo->read, size);
-        memo->size = notes->count;
+        memo->size = read_log->count;
     }
     if (size > 0) {
-        memcpy(memo->read, notes->read, size);
+        memcpy(memo->read, read_log->read, size);
     }
-    memo->count = notes->count;
-    memo->age = policy->memo_age;
-    memo->until_ms = kept_until_ms(policy, verdict);
+    memo->count = read_log->count;
+    memo->generation = policy->memo_generation;
+    memo->until_ms = compute_cache_expiry_ms(policy, verdict);
     memo->verdict = *verdict;
-    memo->kept = true;
+    memo->valid = true;
 }

@@ -1,35 +1,38 @@
-/* The files of a policy: read, compiled once where they are loaded again and again, and required.
- */
+/* Reads and compiles a policy's files, caches their bytecode, and implements require. */
 #include "base/bom.h"
 #include "base/memory.h"
 #include "engine/policy/host.h"
+#include "engine/policy/lint/hint.h"
 
 #include <lauxlib.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-void module_digest(struct policy *policy, const char *text, size_t len)
+void module_add_to_policy_hash(struct policy *policy, const char *text, size_t len)
 {
+    if (policy->generic) {
+        return;
+    }
     for (size_t i = 0; i < len; i++) { /* FNV-1a */
         policy->digest = (policy->digest ^ (unsigned char)text[i]) * 0x100000001b3u;
     }
     policy->digest = (policy->digest ^ len) * 0x100000001b3u;
 }
 
-void module_add_file(struct policy *policy)
+void module_allocate_file_name(struct policy *policy)
 {
-    policy->file[policy->n_files++] = memory_zeroed(1, HOST_FILE_MAX);
+    policy->file[policy->n_files++] = memory_calloc(1, HOST_FILE_MAX);
 }
 
 struct policy_chunk {
     struct policy_chunk *next;
-    char name[HOST_FILE_MAX + 1]; /* of its file, as Lua has it */
+    char name[HOST_FILE_MAX + 1]; /* Lua chunk name: "@" and the file name */
     char *code;
     size_t len;
 };
 
-void policy_chunks_free(struct policy_chunk *chunks)
+void policy_free_bytecode_cache(struct policy_chunk *chunks)
 {
     while (chunks != NULL) {
         struct policy_chunk *next = chunks->next;
@@ -40,7 +43,7 @@ void policy_chunks_free(struct policy_chunk *chunks)
     }
 }
 
-static int append_code(lua_State *L, const void *code, size_t len, void *arg)
+static int append_bytecode(lua_State *L, const void *code, size_t len, void *arg)
 {
     struct policy_chunk *chunk = arg;
 
@@ -54,21 +57,24 @@ static int append_code(lua_State *L, const void *code, size_t len, void *arg)
 int module_compile(lua_State *L, int slot, const char *text, size_t len)
 {
     struct policy *policy = host_policy(L);
-    struct policy_chunk **kept = policy->source->chunks, *chunk, made = {0};
+    struct policy_chunk **cache = policy->source->chunks, *chunk, made = {0};
     int status;
 
     snprintf(made.name, sizeof made.name, "@%s", policy->file[slot]);
-    for (chunk = kept != NULL ? *kept : NULL; chunk != NULL; chunk = chunk->next) {
+    for (chunk = cache != NULL ? *cache : NULL; chunk != NULL; chunk = chunk->next) {
         if (strcmp(chunk->name, made.name) == 0) {
             return luaL_loadbufferx(L, chunk->code, chunk->len, chunk->name, "b");
         }
     }
     text = bom_skip(text, &len);
     status = luaL_loadbufferx(L, text, len, made.name, "t");
-    if (status == LUA_OK && kept != NULL) {
-        lua_dump(L, append_code, &made, 0);
-        made.next = *kept;
-        *kept = memcpy(malloc(sizeof made), &made, sizeof made);
+    if (status == LUA_ERRSYNTAX) {
+        hint_rewrite_syntax_error(L, text, len);
+    }
+    if (status == LUA_OK && cache != NULL) {
+        lua_dump(L, append_bytecode, &made, 0);
+        made.next = *cache;
+        *cache = memcpy(malloc(sizeof made), &made, sizeof made);
     }
     return status;
 }
@@ -85,20 +91,18 @@ void module_load(lua_State *L, const char *name, int slot)
     if (source->read(
             source->read_arg, name, &text, &len, policy->file[slot], HOST_FILE_MAX, &error) !=
         BATON_OK) {
-        run_blame(L, "module \"%s\": %s", name, error.text);
+        policy_raise_lua_error(L, "module \"%s\": %s", name, error.text);
     }
-    if (!policy->generic) {
-        module_digest(policy, text, len);
-    }
+    module_add_to_policy_hash(policy, text, len);
     status = module_compile(L, slot, text, len);
     free(text);
     if (status != LUA_OK) {
-        limits_rethrow(L, status);
+        limits_rethrow_if_exceeded(L, status);
         lua_error(L);
     }
 }
 
-/* "dovecot/status.sh": no dot but that of the suffix, so the name stays below its folder. */
+/* Accepts names like "dovecot/status.sh". Only the suffix has a dot, which rules out "..". */
 static bool is_script_name(const char *name)
 {
     const char *suffix = name + strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_/");
@@ -107,7 +111,7 @@ static bool is_script_name(const char *name)
            strcmp(suffix, ".pl") == 0 || strcmp(suffix, ".awk") == 0;
 }
 
-static int push_text(lua_State *L)
+static int push_script_text(lua_State *L)
 {
     lua_pushlstring(L, lua_touserdata(L, 1), (size_t)lua_tointeger(L, 2));
     return 1;
@@ -124,31 +128,31 @@ int module_read_script(lua_State *L)
     int status;
 
     if (!is_script_name(name)) {
-        return run_blame(L, "script_file: \"%.100s\" is not a name like \"mail/start.sh\"", name);
+        return policy_raise_lua_error(
+            L, "script_file: \"%.100s\" is not a name like \"mail/start.sh\"", name);
     }
     if (source == NULL) {
-        return run_blame(L, "script_file \"%.100s\": only while the policy is loaded", name);
+        return policy_raise_lua_error(
+            L, "script_file \"%.100s\": allowed only while the policy is being loaded", name);
     }
     name = lua_pushfstring(L, POLICY_SCRIPTS "%s", name);
     if (source->read(source->read_arg, name, &text, &len, file, sizeof file, &error) != BATON_OK) {
-        return run_blame(L, "script_file: %s", error.text);
+        return policy_raise_lua_error(L, "script_file: %s", error.text);
     }
-    if (!policy->generic) {
-        module_digest(policy, text, len);
-    }
+    module_add_to_policy_hash(policy, text, len);
     begin = bom_skip(text, &len);
     end = begin + len - (len > 0 && begin[len - 1] == '\n');
     while ((line_end = memchr(begin, '\n', (size_t)(end - begin))) != NULL && begin[0] == '#') {
         begin = line_end + 1;
     }
-    /* In a protected call, so that the text is freed if the policy has no memory left. */
-    lua_pushcfunction(L, push_text);
+    /* Push in a protected call, so that `text` is freed even if the policy is out of memory. */
+    lua_pushcfunction(L, push_script_text);
     lua_pushlightuserdata(L, (void *)begin);
     lua_pushinteger(L, end - begin);
     status = lua_pcall(L, 2, 1, 0);
     free(text);
     if (status != LUA_OK) {
-        limits_rethrow(L, status);
+        limits_rethrow_if_exceeded(L, status);
         lua_error(L);
     }
     return 1;
@@ -162,7 +166,7 @@ int module_require(lua_State *L)
 
     if (len == 0 || len >= GROUP_NAME_MAX || name[0] < 'a' || name[0] > 'z' ||
         strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != len) {
-        return run_blame(L, "require: \"%.100s\" is not a module name", name);
+        return policy_raise_lua_error(L, "require: \"%.100s\" is not a module name", name);
     }
     lua_settop(L, 1);
     lua_rawgeti(L, LUA_REGISTRYINDEX, policy->modules_ref);
@@ -170,19 +174,21 @@ int module_require(lua_State *L)
     case LUA_TNIL:
         break;
     case LUA_TLIGHTUSERDATA:
-        return run_blame(L, "require: module \"%s\" requires itself", name);
+        return policy_raise_lua_error(L, "require: module \"%s\" requires itself", name);
     default:
         return 1;
     }
     if (policy->source == NULL) {
-        return run_blame(L, "require \"%s\": only while the policy is loaded", name);
+        return policy_raise_lua_error(
+            L, "require \"%s\": allowed only while the policy is being loaded", name);
     }
     if (policy->n_files == HOST_FILES_MAX) {
-        return run_blame(L, "require \"%s\": more than %d modules", name, HOST_FILES_MAX - 2);
+        return policy_raise_lua_error(
+            L, "require \"%s\": more than %d modules", name, HOST_FILES_MAX - 2);
     }
     lua_pushlightuserdata(L, policy);
     lua_setfield(L, 2, name);
-    module_add_file(policy);
+    module_allocate_file_name(policy);
     module_load(L, name, policy->n_files - 1);
     lua_pushvalue(L, 1);
     lua_call(L, 1, 1);

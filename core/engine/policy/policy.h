@@ -1,25 +1,23 @@
-/* The policy host: one closed Lua state for each group.
+/* The policy host: runs a group's Lua policy in a sandboxed Lua state of its own.
  *
- * A policy file is run once; the table that it returns is read into C (`policy_table`)
- * and checked: unknown keys, wrong types and transitions that are no edge of the machine
- * are refused with file and line. After that Lua is entered for three things only:
+ * The policy file is run once, and the table that it returns is validated and copied into C
+ * (`policy_table`). Unknown keys, wrong types and transitions that are not edges of the state
+ * machine are rejected with file and line. After that, Lua is entered only for:
  *
- *  - a verdict (fit, a guard of a transition, `when` of a remediation): may not wait,
- *  - a task (a probe of its own, a look, an action): a coroutine that may wait,
+ *  - a verdict (`health`, a transition's guard, a remediation's `when`), which must not wait,
+ *  - a task (a scripted probe, a status check, an action), which is a coroutine that may wait,
  *  - the resumption of a task whose request has completed.
  *
- * All three go through one function (policy_enter in policy_run.c) which sets the
- * instruction budget, catches every error, and adds the traceback.
+ * All three go through run_resume_coroutine, which catches every error and adds the traceback.
  *
- * The host makes no system call. Files are read by the caller (`policy_source.read`), and
- * everything a policy waits for goes through the world.
+ * The host makes no system call: the caller reads the files (`policy_source.read`), and all I/O of
+ * a policy goes through the world.
  *
- * What a policy sees is deterministic: `pairs` in sorted order, no addresses in strings,
- * no finalizers, time and random from the world only. There is no io, os, debug, load,
- * coroutine, collectgarbage. Memory is capped by the allocator, processor time by an
- * instruction budget for each entry and, where the world has a meter, by what the entry takes;
- * waiting by deadlines. A budget that is used up can't be caught by pcall.
- */
+ * Policies are deterministic: `pairs` is sorted, strings contain no addresses, there are no
+ * finalizers, and time and random numbers come from the world. io, os, debug, load, coroutine and
+ * collectgarbage are absent. The allocator caps memory, and deadlines limit waiting. Each entry
+ * into Lua has a budget of instructions and, if the world can measure it, of CPU time. pcall can't
+ * catch the error for an exhausted budget. */
 #ifndef BATON_ENGINE_POLICY_POLICY_H
 #define BATON_ENGINE_POLICY_POLICY_H
 
@@ -36,52 +34,53 @@ struct policy;
 struct policy_task;
 
 #define POLICY_MEMORY_DEFAULT       ((size_t)4 << 20) /* bytes for one policy */
-#define POLICY_INSTRUCTIONS_DEFAULT 1000000           /* of Lua, for one entry */
+#define POLICY_INSTRUCTIONS_DEFAULT 1000000           /* Lua instructions for each call into Lua */
 #define POLICY_TRANSITIONS_MAX      8
-#define POLICY_TASKS_MAX            256 /* tasks and branches of parallel at once */
+#define POLICY_TASKS_MAX            256 /* concurrent Lua coroutines, child tasks included */
 #define POLICY_CHECKS_MAX           64
-#define POLICY_STEPS_MAX            48 /* of each list */
+#define POLICY_STEPS_MAX            48 /* steps in each of init, migrate and clean */
 
 #define POLICY_SCRIPTS              "scripts/"
 
 struct policy_source {
-    const char *file; /* as messages name it */
+    const char *file; /* file name for messages */
     const char *text;
     size_t len;
-    /* Text of the module `name` ([a-z][a-z0-9_]*, checked before), or of the library's file `name`
-     * if that begins with POLICY_SCRIPTS. `*text` is freed with free(); `file` gets its name for
-     * messages. BATON_NOT_FOUND if there is none. */
+    /* Reads the module `name` (already validated as [a-z][a-z0-9_]*), or the library's script
+     * `name` if the name begins with POLICY_SCRIPTS. The host frees `*text` with free(). `file`
+     * receives the file name for messages. Returns BATON_NOT_FOUND if no such file exists. */
     enum baton_err (*read)(
         void *arg, const char *name, char **text, size_t *len, char *file, size_t file_size,
         struct baton_error *error);
     void *read_arg;
-    /* NULL, or adds pure functions of a higher layer to the globals. [-0, +0] MAY_THROW */
+    /* Optional: adds a higher layer's pure functions to the Lua globals. [-0, +0] MAY_THROW */
     void (*add_globals)(struct lua_State *L);
-    bool checks;   /* add the checks that every policy gets (lua/preflight.lua) to its own; they are
-                      no part of policy_digest, as they decide nothing */
-    bool declares; /* remember what policy_declared tells */
-    /* For one who loads the same texts again and again: a list in which each file is kept as it was
-     * compiled, empty at first, and freed with policy_chunks_free. NULL: nothing is kept. */
+    /* also load the built-in checks of lua/preflight.lua; they affect no decision, so the policy's
+     * hash excludes them */
+    bool checks;
+    bool declares; /* collect the `effect` names of all actions */
+    /* Cache of compiled files, for callers that load the same sources repeatedly. The list starts
+     * empty and is freed with policy_free_bytecode_cache. NULL: no caching. */
     struct policy_chunk **chunks;
 };
 
-void policy_chunks_free(struct policy_chunk *chunks);
+void policy_free_bytecode_cache(struct policy_chunk *chunks);
 
 struct policy_limits {
-    size_t memory_max;    /* bytes; 0: default */
-    int instructions_max; /* 0: default */
+    size_t memory_max;    /* Lua memory limit in bytes; 0: default */
+    int instructions_max; /* instruction limit for each call into Lua; 0: default */
 };
 
-/* ---- The table, read into C ------------------------------------------------------- */
+/* ---- The policy's table, copied into C -------------------------------------------- */
 
 struct policy_probe {
     int64_t every_ms, timeout_ms;
-    bool scripted; /* runs a Lua function; else `request` is made as it stands */
-    bool floating; /* asks the floating address, not the node's */
-    bool tripwire; /* between two probes the owner's service is watched: policy_tripwire_request */
-    const char *pid_file; /* the tripwire watches this process; NULL: it watches a connection */
-    int64_t expires_ms; /* probe.alert: what a monitoring system said is unknown after this time */
-    /* kind and fields but for the host, which the caller fills in: policy_probe_request */
+    bool scripted;        /* the probe runs a Lua function; otherwise `request` is sent as it is */
+    bool floating;        /* the target is the floating address, not the node's own */
+    bool tripwire;        /* the active node's service is also watched between two probes */
+    const char *pid_file; /* pid file of the watched service; NULL: watch a connection instead */
+    int64_t expires_ms;   /* probe.alert: age at which an external report becomes unknown */
+    /* Request for the first node; policy_get_probe_request returns the request for any node. */
     struct world_request request;
 };
 
@@ -92,111 +91,113 @@ struct policy_transition {
 };
 
 struct policy_resource {
-    const char *thing;      /* what the simulator calls it: "service:postfix" */
-    const char *start_hook; /* the event whose hooks run before its start, or NULL */
-    int port;               /* 0: none */
+    const char *sim_name;   /* the resource's name in the simulator: "service:postfix" */
+    const char *start_hook; /* hook event that runs before the start, or NULL */
+    int port;               /* the resource's port; 0: none */
 };
 
 struct policy_table {
-    const char *stop_list; /* of today's resources; NULL without peers. See policy_stop_list */
+    const char *stop_list; /* the guardian's stop commands; NULL outside peer mode */
 
-    struct policy_resource resource[GROUP_RESOURCES_MAX]; /* as rules.resource[] */
-    struct group_rules rules;                             /* probe[i] here names probe[i] below */
+    struct policy_resource resource[GROUP_RESOURCES_MAX]; /* same order as rules.resource[] */
+    struct group_rules rules; /* rules.probe[i] describes probe[i] below */
     struct policy_probe probe[GROUP_PROBES_MAX];
-    int64_t status_every_ms; /* between two status checks */
+    int64_t status_every_ms; /* interval between status checks */
     int n_transitions;
     struct policy_transition transition[POLICY_TRANSITIONS_MAX];
 };
 
-/* Run the file and read its table. On BATON_OK `*out` is owned by the caller. On
- * BATON_INVALID or BATON_LIMIT the error starts with "file:line:". `world` is kept for
- * the tasks and must outlive the policy. */
+/* Runs the policy file and reads its table. On BATON_OK the caller owns `*out`. On BATON_INVALID or
+ * BATON_LIMIT the error starts with "file:line:". The I/O layer `world` must outlive it. */
 enum baton_err policy_new(
     const struct policy_source *source, const struct site *site, const struct policy_limits *limits,
     struct world *world, struct policy **out, struct baton_error *error);
 
-/* Stops all tasks (their `done` is not called) and frees everything. */
+/* Cancels all tasks, without calling their `done` callbacks, and frees the policy. */
 void policy_free(struct policy *policy);
 
 const struct policy_table *policy_table(const struct policy *policy);
-const struct site *policy_of_site(const struct policy *policy); /* as policy_new got it */
+const struct site *policy_get_site_config(
+    const struct policy *policy); /* as passed to policy_new */
 const char *policy_file(const struct policy *policy);
-int policy_line(const struct policy *policy); /* of its table in the file */
+int policy_get_definition_line(const struct policy *policy);
 
-/* A hash of all text that was read to load it: the file and its modules. */
+/* Returns a hash of the policy file and of the modules and scripts that it loaded. */
 uint64_t policy_digest(const struct policy *policy);
 
-/* The group that verdicts and tasks look at from now on; borrowed. Must be set before
- * the first verdict or task, and have the same nodes and rules. */
-void policy_bind(struct policy *policy, const struct group *group);
+/* Sets the group (borrowed) whose state the policy's functions read. Must be called before any of
+ * them runs. The group must have the same nodes and rules as the policy. */
+void policy_bind_group(struct policy *policy, const struct group *group);
 
 #define POLICY_START_RECORD_MAX (512 << 10) /* bytes; the journal and etcd accept twice as many */
 
-/* What one policy of a group leaves to the next: see lua/start_record.lua. */
+/* The commands with which the resources were started; survives a reload (lua/start_record.lua). */
 struct policy_start_record {
-    char *data;   /* ASCII, for memory_free; NULL: there is none yet */
-    bool changed; /* set by the policy, and cleared when the text is queued for the journal */
-    int64_t seq;  /* the text is durable with this record of the group */
-    void (*on_awaited)(void *arg); /* a task waits for the changed text; may be NULL */
+    char *data;   /* ASCII, freed with memory_free; NULL: no record yet */
+    bool changed; /* set by the policy; cleared when `data` is queued for the journal */
+    int64_t seq;  /* `data` is durable once this journal record of the group is */
+    void (*on_awaited)(void *arg); /* called if a script waits for `data` to be saved; or NULL */
     void *arg;
 };
 
-/* Before the first verdict or task; borrowed. Without this call the policy knows only today's
- * resources, and a start waits for no journal. */
-void policy_bind_start_record(struct policy *policy, struct policy_start_record *record);
+/* Sets the saved start commands (borrowed), before any policy function runs. Without them the
+ * policy knows only the configured resources, and a start does not wait for the journal. */
+void policy_bind_saved_start_commands(struct policy *policy, struct policy_start_record *record);
 
 /* ---- Verdicts --------------------------------------------------------------------- */
 
 struct policy_verdict {
     enum group_answer answer;
-    int64_t again_ms;         /* ask again at this time, nothing observed meanwhile;
-                                 GROUP_NEVER_MS if only an observation can change it */
-    char why[GROUP_TEXT_MAX]; /* never empty */
+    /* time at which to re-evaluate even without a new probe result; GROUP_NEVER_MS if only a new
+     * result can change the answer */
+    int64_t again_ms;
+    char why[GROUP_TEXT_MAX]; /* reason for the answer; never empty */
 };
 
-/* All verdicts until the round ends share one budget: who asks for many at once is held up by them
- * no longer than by one. */
-void policy_round(struct policy *policy, bool begins);
+/* Begins or ends a batch in which all policy evaluations share one CPU budget. Many in a row can
+ * then block the caller no longer than a single one. */
+void policy_begin_or_end_cpu_batch(struct policy *policy, bool begins);
 
-/* Is `node` fit? A "no" that rests on a probe that is unknown, while none that was read
- * has failed, is GROUP_UNSURE: unknown is not failed. Where the policy gives no reason,
- * the probes that it read make one ("smtp failed 3/3: connection refused"). Any error is
- * the policy's fault: hold the group. */
-enum baton_err policy_health(
+/* Evaluates whether `node` is healthy. A "no" becomes GROUP_UNSURE if the policy read an unknown
+ * probe and no failed one. If the policy gives no reason, the reason describes the probes that it
+ * read ("smtp failed 3/3: connection refused"). An error is a bug in the policy, and the caller
+ * should block the group. */
+enum baton_err policy_evaluate_health(
     struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error);
 
-/* Does the guard of transition `index` hold for `node`? */
-enum baton_err policy_guard(
+/* Evaluates the guard of transition `index` for `node`. */
+enum baton_err policy_evaluate_guard(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error);
 
-/* Should remediation `index` be tried on `node`? */
-enum baton_err policy_remediation_when(
+/* Evaluates whether remediation `index` should be tried on `node`. */
+enum baton_err policy_evaluate_repair_condition(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error);
 
-/* With peers: the guardian's stop list (base/stop_list.h) for all that may have been started on
- * `node`. It never grows during the life of a policy. `*text` is valid until the next verdict. */
-enum baton_err policy_stop_list(
+/* In peer mode, returns the guardian's stop commands (base/stop_list.h) for every resource that may
+ * have been started on `node`. The list never grows during the policy's lifetime. `*text` is valid
+ * until the next policy evaluation. */
+enum baton_err policy_get_guardian_stop_commands(
     struct policy *policy, int node, const char **text, struct baton_error *error);
 
-/* ---- Set-up: what is asked and done outside of the machine ------------------------- */
+/* ---- Checks and set-up steps, which run outside the state machine ------------------ */
 
 enum policy_on {
-    POLICY_ON_GROUP = 0, /* once, for no node */
+    POLICY_ON_GROUP = 0, /* the check or setup step runs once for the group, without a node */
     POLICY_ON_EACH,
-    POLICY_ON_PRIMARY,  /* the node of the lowest priority number */
-    POLICY_ON_STANDBYS, /* all others */
+    POLICY_ON_PRIMARY,  /* the node with the lowest priority number */
+    POLICY_ON_STANDBYS, /* all nodes but the primary */
 };
 
-/* One thing that must be so for the group to be ready (`checks`), or one column of `baton
- * cluster` (`cluster`). Checks change nothing and decide nothing. */
+/* A readiness check (`checks`), or a column of `baton cluster` (`cluster`). Checks are read-only
+ * and do not affect failover decisions. */
 struct policy_check {
     char name[GROUP_NAME_MAX];
-    const char *title;   /* "the clocks are in step"; never NULL */
-    const char *advice;  /* what to do where it isn't so; NULL: none, or its own result says */
+    const char *title;   /* such as "the clocks are in step"; never NULL */
+    const char *advice;  /* what to do if the check fails; NULL: none, or given by the result */
     enum policy_on on;   /* POLICY_ON_EACH or _GROUP */
-    bool preflight_only; /* batond does not repeat it */
+    bool preflight_only; /* batond does not run the check periodically */
     int64_t timeout_ms;
 };
 
@@ -209,113 +210,116 @@ enum policy_setup {
 #define POLICY_SETUPS 3
 struct policy_step {
     char name[GROUP_NAME_MAX];
-    const char *title; /* "failoverConfig.xml on the primary"; never NULL */
-    const char *human; /* what a person does, in words; NULL: Baton does it */
+    const char *title;        /* such as "failoverConfig.xml on the primary"; never NULL */
+    const char *instructions; /* instructions for a manual step; NULL: Baton runs the step */
     enum policy_on on;
     int64_t deadline_ms;
-    int after; /* an earlier step that changes what this one's look sees; -1: none does */
-    const char
-        *undo_until; /* a later step: where the run ends before it, this one is undone; or NULL */
-    bool question;   /* `human` asks for a yes, unless the look finds that none is needed */
+    int after;              /* index of an earlier step that changes this step's status; -1: none */
+    const char *undo_until; /* undo this setup step if setup ends before the named one; or NULL */
+    bool
+        question; /* `instructions` asks for confirmation, unless `status` finds that unnecessary */
     bool has_status, has_plan, has_run, has_undo;
-    bool unbroken; /* who is told to stop after it has begun, or after such a one before it, goes on
-                      to the end of it */
+    bool uninterruptible; /* adjacent steps with this flag are not interrupted once the first has
+                             begun */
 };
 
-/* All are borrowed from the policy; the order is that of its lists. */
-const struct policy_check *policy_checks(const struct policy *policy, int *count);
-const struct policy_check *policy_columns(const struct policy *policy, int *count);
-const struct policy_step *policy_steps(
+/* Return readiness checks, `baton cluster` columns and setup steps. The policy owns the arrays. */
+const struct policy_check *policy_readiness_checks(const struct policy *policy, int *count);
+const struct policy_check *policy_cluster_columns(const struct policy *policy, int *count);
+const struct policy_step *policy_setup_steps(
     const struct policy *policy, enum policy_setup setup, int *count);
-/* `index` of POLICY_STEP_STATUS to POLICY_STEP_UNDO. */
+/* Computes policy_start_task's `index` for the entries POLICY_STEP_STATUS to POLICY_STEP_UNDO. */
 #define POLICY_STEP_INDEX(setup, step) ((int)(setup) * POLICY_STEPS_MAX + (step))
-/* What the step's `run` said on that node (policy_result.more), for its `undo` and for another run.
- * Copied. NULL: nothing. BATON_LIMIT */
-enum baton_err policy_remember(
+/* Stores a copy of the undo data that a setup step returned for `node` (policy_result.more), for
+ * the step's `undo` or a later run. `memo` may be NULL. Fails with BATON_LIMIT. */
+enum baton_err policy_set_step_undo_data(
     struct policy *policy, int step_index, int node, const char *memo, struct baton_error *error);
 
 /* ---- Tasks ------------------------------------------------------------------------ */
 
 enum policy_entry {
-    POLICY_PROBE = 0, /* index: probe; scripted probes only */
-    POLICY_STATUS,    /* index: 1 if periodic, else 0. Does the node serve? OK: yes, FAIL: no */
+    POLICY_PROBE = 0, /* runs the scripted probe `index` */
+    POLICY_STATUS,    /* checks a node; index 1: periodic. OK: it serves; FAIL: it does not */
     POLICY_FENCE,
-    POLICY_FENCE_STATUS, /* index: of the fence action. OK: the server is off already */
+    POLICY_FENCE_STATUS, /* index: fence action. OK: the server is already off */
     POLICY_REMEDIATION,
-    POLICY_RESOURCE_START, /* index: resource. OK: it runs, and its probes have passed */
-    POLICY_RESOURCE_STOP,  /* OK: it is proven stopped. UNKNOWN: the node does not answer */
-    POLICY_RESOURCE_KILL,  /* likewise */
-    POLICY_SYNC,           /* index: 0. OK: the node's writes have reached the share */
-    POLICY_ARM,         /* index: 0. OK: the watcher is armed, or the fence will not rely on it */
-    POLICY_CHECK,       /* node: any where it is POLICY_ON_GROUP; OK: so it is */
-    POLICY_COLUMN,      /* likewise; `detail` is what stands in the cell */
-    POLICY_STEP_STATUS, /* index: POLICY_STEP_INDEX. OK: it is done already */
-    POLICY_STEP_PLAN,   /* `more`: what would change, one thing a line */
-    POLICY_STEP_RUN,    /* `more`: what its undo needs */
+    POLICY_RESOURCE_START, /* index: resource. OK: the resource runs and its probes passed */
+    POLICY_RESOURCE_STOP,  /* index: resource. OK: proven stopped; UNKNOWN: no answer */
+    POLICY_RESOURCE_KILL,  /* kills resource `index`; results as for POLICY_RESOURCE_STOP */
+    POLICY_SYNC,           /* flushes a node's writes to shared storage; index is 0 */
+    POLICY_ARM,            /* arms the self-fencing watcher if the fence needs it; index is 0 */
+    POLICY_CHECK,       /* index: check; POLICY_ON_GROUP ignores the node. OK: the check passed */
+    POLICY_COLUMN,      /* index: column. The result's `detail` is the text of the table cell */
+    POLICY_STEP_STATUS, /* OK: the setup step (see POLICY_STEP_INDEX) is already done */
+    POLICY_STEP_PLAN,   /* the result's `more` lists the planned changes, one on each line */
+    POLICY_STEP_RUN,    /* runs a setup step; the result's `more` is its undo data */
     POLICY_STEP_UNDO,
+    POLICY_ENTRIES,
 };
 
 struct policy_result {
-    enum group_outcome outcome; /* UNKNOWN: it could not be found out */
-    bool broken;   /* the script broke a rule, not the world: hold the group. `detail` has
-                      file, line and traceback */
-    bool shadowed; /* it ended (GROUP_UNKNOWN) at a request that a shadow world did not make;
-                      `detail` says which */
+    enum group_outcome outcome; /* GROUP_UNKNOWN: the task could not determine the result */
+    /* the script has a bug or exceeded a limit, so the group must be blocked; `detail` has file,
+     * line and traceback */
+    bool broken;
+    /* the task ended, with GROUP_UNKNOWN, at a request that shadow mode suppressed; `detail` names
+     * the request */
+    bool shadowed;
     int64_t latency_us;
     double value;
-    const char *detail;                /* never NULL; valid during the call */
-    const struct group_status *status; /* of a status check that the node answered; else NULL */
-    const char *more; /* CHECK: what to do; STEP_PLAN, STEP_RUN: see there; else NULL */
+    const char *detail; /* the result's message; never NULL; valid during the callback */
+    const struct group_status *status; /* result of an answered status check; else NULL */
+    const char *more; /* a check's advice, a setup step's plan or undo data, or NULL */
 };
 
 typedef void policy_done_fn(void *arg, const struct policy_result *result);
 
-/* Start a task for `node`. It ends by `done`, once, never from within policy_run, at
- * the latest at `deadline_ms` (absolute) with GROUP_UNKNOWN for probes and looks and
- * GROUP_FAIL for actions ("timed out after 10 s"). NULL with an error where it can't be
- * started (too many tasks, the policy's memory cap). */
-struct policy_task *policy_run(
+/* Starts a task for `node`. `done` is called exactly once, and never from within policy_start_task.
+ * At `deadline_ms` (absolute) the task times out, with GROUP_UNKNOWN for probes and status checks
+ * and GROUP_FAIL for actions. Returns NULL and sets `error` if there are too many tasks or the
+ * policy has reached its memory cap. */
+struct policy_task *policy_start_task(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     policy_done_fn *done, void *arg, struct baton_error *error);
 
-/* Stop a task: its requests are cancelled, `done` is not called. */
-void policy_cancel(struct policy_task *task);
+/* Cancels a task and its requests, without calling its `done` callback. */
+void policy_cancel_task(struct policy_task *task);
 
-/* When the node last answered a command of a script, whatever that has made of it; 0: never. A
- * server that has just answered is not silent, though the whole look has no end yet. */
-int64_t policy_heard_ms(const struct policy *policy, int node);
+/* Returns when `node` last answered a script's command, with any result; 0: never. This shows that
+ * the node is reachable while a status check is still in progress. */
+int64_t policy_last_node_reply_ms(const struct policy *policy, int node);
 
-/* What is asked of the world to hear at once that a probe's service ends on that node: it FAILs
- * then. Strings are borrowed. False: nothing can tell. */
-bool policy_tripwire_request(
+/* Builds a request that fails as soon as the probed service exits on `node`. Strings are borrowed.
+ * Returns false if the service can't be watched. */
+bool policy_build_service_exit_watch(
     const struct policy *policy, int probe, int node, struct world_request *request);
 
-/* The request of a probe that is not scripted, for one node: the probe's template with
- * host and group filled in. Strings are borrowed from policy and site. */
-struct world_request policy_probe_request(const struct policy *policy, int probe, int node);
+/* Returns the request that a non-scripted probe sends for `node`. Its strings are borrowed from the
+ * policy and the site. */
+struct world_request policy_get_probe_request(const struct policy *policy, int probe, int node);
 
-/* Where the service's clients come: the floating address and a port on it, of the first probe that
- * asks there. NULL: the policy names none. Borrowed. */
+/* The address and port to which clients connect, taken from the first probe of the floating
+ * address. policy_client_endpoint returns a borrowed pointer, or NULL without such a probe. */
 struct policy_client_endpoint {
     char host[GROUP_NAME_MAX];
     int port;
-    char expect[GROUP_NAME_MAX]; /* what the server says first; "": it need not speak */
+    char expect[GROUP_NAME_MAX]; /* the server's greeting; "": none is expected */
 };
 const struct policy_client_endpoint *policy_client_endpoint(const struct policy *policy);
 
-/* A bound for stopping all resources on one node and starting them on another. It does not know
- * the timeouts that only a node reports, and includes no fence. */
-int64_t policy_move_ms(const struct policy_table *table);
+/* Returns an upper bound for stopping all resources on one node and starting them on another. The
+ * bound excludes fencing, and timeouts that only the nodes report. */
+int64_t policy_max_move_duration_ms(const struct policy_table *table);
 
-/* The effect of every action that the policy or a module has made, used or not, from 0 on; NULL
- * after the last. Only where the source `declares`; borrowed from the policy. */
-const char *policy_declared(const struct policy *policy, int index);
+/* Returns the effect name, such as "address.add", of action `index` among all that the policy and
+ * its modules created, used or not; NULL after the last. Needs policy_source.declares. Borrowed. */
+const char *policy_get_action_effect_name(const struct policy *policy, int index);
 
-/* Figures for `baton status` and metrics. */
+/* Resource usage of a policy, for `baton status` and metrics. */
 struct policy_usage {
-    size_t memory, memory_max;     /* bytes now, cap */
-    int64_t entries, instructions; /* since the start; instructions in whole hook counts */
-    int64_t ran_ns; /* of processor time in Lua, from a sample; 0 where the world has no meter */
+    size_t memory, memory_max;     /* bytes in use, and the cap */
+    int64_t entries, instructions; /* calls into Lua and (rounded) instructions since loading */
+    int64_t ran_ns;                /* sampled CPU time in Lua; 0 if CPU time can't be measured */
     int tasks;
 };
 struct policy_usage policy_usage(const struct policy *policy);

@@ -1,3 +1,4 @@
+#include "base/memory.h"
 #include "engine/policy/host.h"
 
 #include <assert.h>
@@ -7,64 +8,68 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PROBES_STARTS_MAX 200 /* scripts and programs a second */
+#define PROBES_STARTS_MAX 200 /* scripts and programs that probes may start each second */
 #define PROBES_KEYS_MAX   40
 
-/* Its row of `kinds` in prelude.lua. [-0, +1] MAY_THROW */
-static void push_kind(lua_State *L, int index)
+/* Pushes the definition of the probe's type from `kinds` in prelude.lua. [-0, +1] MAY_THROW */
+static void push_probe_type_definition(lua_State *L, int index)
 {
     luaL_checkstack(L, 3, NULL);
     lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->function_ref[HOST_KIND]);
     lua_pushvalue(L, index);
     lua_call(L, 1, 1);
     if (!lua_istable(L, -1)) {
-        table_fail(L, index, "no such kind of probe");
+        table_raise_error(L, index, "no such kind of probe");
     }
 }
 
-static void probes_check(lua_State *L, int index)
+static void check_probe_keys(lua_State *L, int index)
 {
     char what[GROUP_NAME_MAX];
     const char *keys[PROBES_KEYS_MAX + 1] = {NULL};
 
-    push_kind(L, index);
+    push_probe_type_definition(L, index);
     lua_getfield(L, -1, "keys");
     for (int i = 0; lua_rawgeti(L, -1, i + 1) == LUA_TSTRING; i++) {
         assert(i < PROBES_KEYS_MAX);
-        keys[i] = lua_tostring(L, -1); /* the row keeps it alive */
+        keys[i] = lua_tostring(L, -1); /* the Lua table keeps the string alive */
         lua_pop(L, 1);
     }
     lua_getfield(L, index, "kind");
     snprintf(what, sizeof what, "probe.%s", lua_tostring(L, -1));
     lua_pop(L, 4);
-    table_keys(L, index, what, keys);
+    table_check_keys(L, index, what, keys);
 }
 
-static void check_name(lua_State *L, int index, const char *name)
+static void check_probe_name(lua_State *L, int index, const char *name)
 {
     size_t len = strlen(name);
 
     if (!islower((unsigned char)name[0]) || len >= GROUP_NAME_MAX ||
         strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != len) {
-        table_fail(
-            L, index, "probe \"%s\": a name is a small letter, then letters, digits or _", name);
+        table_raise_error(
+            L, index, "probe \"%s\": a name must begin with a-z, and contain only a-z, 0-9 and _",
+            name);
     }
     lua_pushstring(L, name);
-    if (view_has_name(L)) {
-        table_fail(L, index, "a probe can't be called %s: nodes have a field of that name", name);
+    if (view_node_has_field(L)) {
+        table_raise_error(
+            L, index, "a probe can't be called %s: nodes have a field of that name", name);
     }
     lua_pop(L, 1);
 }
 
-/* The requests of a plain probe, one for each node. False: it is scripted. [-0, +0] MAY_THROW */
-static bool probes_requests(lua_State *L, int index, int64_t timeout_ms, struct world_request *into)
+/* Builds a probe's request for each node. Returns false if it is scripted. [-0, +0] MAY_THROW */
+static bool build_probe_requests(lua_State *L, int index, int probe)
 {
     struct policy *policy = host_policy(L);
-    const char *file = NULL;
+    int n_nodes = policy->site->n_nodes;
 
-    limits_birth(L, index, &file, &policy->blame_line);
-    for (int node = 0; node < policy->site->n_nodes; node++) {
-        struct world_request *request = &into[node];
+    policy->request =
+        memory_resize(policy->request, (size_t)((probe + 1) * n_nodes) * sizeof policy->request[0]);
+    policy->blame_line = policy->probe_place[probe].line;
+    for (int node = 0; node < n_nodes; node++) {
+        struct world_request *request = &policy->request[probe * n_nodes + node];
         enum world_kind kind;
 
         lua_rawgeti(L, LUA_REGISTRYINDEX, policy->function_ref[HOST_REQUEST]);
@@ -78,54 +83,59 @@ static bool probes_requests(lua_State *L, int index, int64_t timeout_ms, struct 
         }
         luaL_checktype(L, -1, LUA_TTABLE);
         lua_getfield(L, -1, "kind");
-        kind = request_kind(L, luaL_checkstring(L, -1));
+        kind = request_parse_kind(L, luaL_checkstring(L, -1));
         lua_pop(L, 1);
-        request_read(L, kind, GROUP_NOBODY, request);
-        request->timeout_ms = timeout_ms;
-        luaL_ref(L, LUA_REGISTRYINDEX); /* it owns an array of the request */
-        luaL_ref(L, LUA_REGISTRYINDEX); /* it owns the strings of the request */
+        request_read_from_lua_table(L, kind, GROUP_NOBODY, request);
+        request->timeout_ms = policy->table.probe[probe].timeout_ms;
+        if (node == 0 && policy->table.probe[probe].floating && policy->endpoint.port == 0) {
+            client_endpoint_set_from_probe(L, -2, request);
+        }
+        luaL_ref(L, LUA_REGISTRYINDEX); /* anchor the request's arrays */
+        luaL_ref(L, LUA_REGISTRYINDEX); /* anchor the table with the request's strings */
     }
     policy->blame_line = 0;
     return true;
 }
 
-/* Does the probe at `index` change nothing that outlives it? [-0, +0] MAY_THROW */
-static bool probes_pure(lua_State *L, int index)
+/* Returns true if the probe at `index` changes no Lua state. [-0, +0] MAY_THROW */
+static bool is_probe_free_of_side_effects(lua_State *L, int index)
 {
     bool scripted = lua_getfield(L, index, "command") == LUA_TFUNCTION;
 
     lua_pop(L, 1);
-    return table_bool(L, index, "pure", false) || !(scripted || probes_is(L, index, "script"));
+    return table_get_bool(L, index, "pure", false) ||
+           !(scripted || probes_type_has_flag(L, index, "script"));
 }
 
-bool probes_is(lua_State *L, int index, const char *trait)
+bool probes_type_has_flag(lua_State *L, int index, const char *trait)
 {
     bool is;
 
-    push_kind(L, index);
+    push_probe_type_definition(L, index);
     lua_getfield(L, -1, trait);
     is = lua_toboolean(L, -1);
     lua_pop(L, 2);
     return is;
 }
 
-/* What is told counts at once: the monitoring system has had its own patience. */
-static void read_external(lua_State *L, int index, int probe)
+/* Reads a probe that a monitoring system feeds. One report suffices: it has its own thresholds. */
+static void read_external_probe_settings(lua_State *L, int index, int probe)
 {
     struct policy *policy = host_policy(L);
     struct policy_probe *into = &policy->table.probe[probe];
     struct group_probe_rules *rules = &policy->table.rules.probe[probe];
 
-    rules->external = probes_is(L, index, "external");
+    rules->external = probes_type_has_flag(L, index, "external");
     if (rules->external) {
-        into->expires_ms = table_ms(L, index, "expires", 24 * 3600, 1);
-        into->every_ms = 1; /* all that is told is taken */
+        into->expires_ms = table_get_duration_ms(L, index, "expires", 24 * 3600, 1);
+        into->every_ms = 1; /* accept every report */
         rules->fall = rules->rise = 1;
     }
 }
 
-/* One that is made of the node itself, by a connection. */
-static bool is_answered_by_node(const struct policy *policy, const struct policy_probe *probe)
+/* Returns true if the probe connects to the node's own address. */
+static bool does_probe_use_node_address(
+    const struct policy *policy, const struct policy_probe *probe)
 {
     const struct world_request *request = &probe->request;
     const char *host = request->kind == WORLD_TCP    ? request->u.tcp.host
@@ -144,43 +154,41 @@ static void read_probe(lua_State *L, int index, const char *name, int probe)
     struct policy_probe *into = &policy->table.probe[probe];
     struct group_probe_rules *rules = &policy->table.rules.probe[probe];
 
-    probes_check(L, index);
+    check_probe_keys(L, index);
     snprintf(rules->name, sizeof rules->name, "%s", name);
-    rules->fall = table_int(L, index, "fall", 3, 1, 1000);
-    rules->rise = table_int(L, index, "rise", 2, 1, 1000);
-    rules->on = (enum group_probe_on)table_word(L, index, "on", on, GROUP_ON_ALL);
-    rules->heartbeat = probes_is(L, index, "heartbeat");
-    into->every_ms = table_ms(L, index, "every", rules->heartbeat ? 0.1 : 2, 0.01);
-    into->timeout_ms =
-        table_ms(L, index, "timeout", rules->heartbeat ? (double)into->every_ms / 2000 : 1, 0.005);
-    into->floating = table_word(L, index, "via", via, 0) == 1;
-    tripwire_request_read(L, index, into);
-    read_external(L, index, probe);
+    rules->fall = table_get_int(L, index, "fall", 3, 1, 1000);
+    rules->rise = table_get_int(L, index, "rise", 2, 1, 1000);
+    rules->on = (enum group_probe_on)table_get_choice(L, index, "on", on, GROUP_ON_ALL);
+    rules->heartbeat = probes_type_has_flag(L, index, "heartbeat");
+    into->every_ms = table_get_duration_ms(L, index, "every", rules->heartbeat ? 0.1 : 2, 0.01);
+    into->timeout_ms = table_get_duration_ms(
+        L, index, "timeout", rules->heartbeat ? (double)into->every_ms / 2000 : 1, 0.005);
+    into->floating = table_get_choice(L, index, "via", via, 0) == 1;
+    tripwire_read_probe_setting(L, index, into);
+    read_external_probe_settings(L, index, probe);
     if (into->floating && policy->site->floating == NULL) {
-        table_fail(
+        table_raise_error(
             L, index, "probe %s: via = \"floating\", but the configuration has no floating address",
             name);
     }
-    policy->probe_place[probe] = table_place(L, index);
-    into->scripted = !probes_requests(
-        L, index, into->timeout_ms, &policy->request[probe * policy->site->n_nodes]);
-    client_endpoint_read(L, index);
-    policy->pure_probes |= (uint32_t)probes_pure(L, index) << probe;
+    policy->probe_place[probe] = limits_find_table_location(L, index);
+    into->scripted = !build_probe_requests(L, index, probe);
+    policy->pure_probes |= (uint32_t)is_probe_free_of_side_effects(L, index) << probe;
     if (!into->scripted) {
         into->request = policy->request[probe * policy->site->n_nodes];
     }
-    rules->patience_ms = into->scripted ? 0 : into->request.patience_ms;
-    rules->answers = is_answered_by_node(policy, into);
+    rules->response_timeout_ms = into->scripted ? 0 : into->request.response_timeout_ms;
+    rules->answers = does_probe_use_node_address(policy, into);
     lua_pushstring(L, name);
-    view_add_probe(L, probe);
+    view_add_probe_to_nodes(L, probe);
     lua_pop(L, 1);
     lua_pushvalue(L, index);
     policy->probe_ref[probe] = luaL_ref(L, LUA_REGISTRYINDEX);
     policy->table.rules.n_probes = probe + 1;
 }
 
-/* They are run, or started, by the loop that watches all the other groups, too. */
-static void check_rate(lua_State *L, int index)
+/* Limits how many scripts and programs the probes start, since all groups share one event loop. */
+static void check_total_probe_script_rate(lua_State *L, int index)
 {
     const struct policy *policy = host_policy(L);
     double rate = 0;
@@ -195,10 +203,10 @@ static void check_rate(lua_State *L, int index)
         }
     }
     if (rate > PROBES_STARTS_MAX) {
-        table_fail(
+        table_raise_error(
             L, index,
-            "its probes run %d scripts and programs a second; more than %d would hold up the other "
-            "groups: raise their every",
+            "the policy's probes run %d scripts and programs a second; more than %d would delay "
+            "the other groups: raise their `every`",
             (int)rate, PROBES_STARTS_MAX);
     }
 }
@@ -219,22 +227,22 @@ void probes_read(lua_State *L, int index)
         return;
     }
     if (type != LUA_TTABLE) {
-        table_fail(L, index, "probes wants a table { name = probe.tcp { … }, … }");
+        table_raise_error(L, index, "probes must be a table { name = probe.tcp { … }, … }");
     }
-    lua_newtable(L); /* a copy: nothing that the script does meanwhile can touch it */
+    lua_newtable(L); /* work on a copy, which the script can't modify meanwhile */
     for (lua_pushnil(L); lua_next(L, at); lua_pop(L, 1)) {
         if (lua_type(L, -2) != LUA_TSTRING) {
-            table_fail(L, at, "each probe wants a name: name = probe.tcp { … }");
+            table_raise_error(L, at, "each probe must have a name: name = probe.tcp { … }");
         }
         if (count == GROUP_PROBES_MAX) {
-            table_fail(L, at, "more than %d probes", GROUP_PROBES_MAX);
+            table_raise_error(L, at, "more than %d probes", GROUP_PROBES_MAX);
         }
-        if (!table_is(L, -1, policy->probe_meta_ref)) {
-            table_fail(
+        if (!table_has_metatable(L, -1, policy->probe_meta_ref)) {
+            table_raise_error(
                 L, at, "probe %s is a %s: make it with probe.tcp { … } and the like",
                 lua_tostring(L, -2), luaL_typename(L, -1));
         }
-        names[count++] = lua_tostring(L, -2); /* the copy keeps it alive */
+        names[count++] = lua_tostring(L, -2); /* the copy keeps the string alive */
         lua_pushvalue(L, -2);
         lua_pushvalue(L, -2);
         lua_rawset(L, at + 1);
@@ -242,10 +250,10 @@ void probes_read(lua_State *L, int index)
     qsort(names, (size_t)count, sizeof names[0], compare_names);
     for (int i = 0; i < count; i++) {
         lua_getfield(L, at + 1, names[i]);
-        check_name(L, lua_gettop(L), names[i]);
+        check_probe_name(L, lua_gettop(L), names[i]);
         read_probe(L, lua_gettop(L), names[i], i);
         lua_pop(L, 1);
     }
     lua_pop(L, 2);
-    check_rate(L, index);
+    check_total_probe_script_rate(L, index);
 }

@@ -4,60 +4,50 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- Fields of a request table ------------------------------------------------------- */
-
-static const char *text(lua_State *L, int index, const char *key, const char *otherwise)
+static const char *get_bytes_field(lua_State *L, int index, const char *key, size_t *len)
 {
-    const char *value = otherwise;
     int type = lua_getfield(L, index, key);
+    const char *value;
 
-    if (type == LUA_TSTRING) {
-        value = lua_tostring(L, -1);
-        if (strlen(value) != lua_rawlen(L, -1)) {
-            run_blame(L, "%s has a zero byte in it", key);
-        }
-    } else if (type != LUA_TNIL) {
-        run_blame(L, "%s wants text, not a %s", key, lua_typename(L, type));
+    if (type != LUA_TNIL && type != LUA_TSTRING) {
+        policy_raise_lua_error(L, "%s must be a string, not a %s", key, lua_typename(L, type));
     }
-    lua_pop(L, 1); /* the table keeps it alive */
+    value = lua_tolstring(L, -1, len); /* NULL and length 0 for nil */
+    lua_pop(L, 1);                     /* the table keeps the string alive */
     return value;
 }
 
-static const char *must(lua_State *L, int index, const char *key, const char *what)
+static const char *get_string_field(lua_State *L, int index, const char *key, const char *otherwise)
 {
-    const char *value = text(L, index, key, NULL);
+    size_t len;
+    const char *value = get_bytes_field(L, index, key, &len);
+
+    if (value != NULL && strlen(value) != len) {
+        policy_raise_lua_error(L, "%s has a zero byte in it", key);
+    }
+    return value != NULL ? value : otherwise;
+}
+
+static const char *get_required_string(lua_State *L, int index, const char *key, const char *what)
+{
+    const char *value = get_string_field(L, index, key, NULL);
 
     if (value == NULL || value[0] == '\0') {
-        run_blame(L, "%s wants %s = \"…\"", what, key);
+        policy_raise_lua_error(L, "%s must be given %s = \"…\"", what, key);
     }
     return value;
 }
 
-static const char *bytes(lua_State *L, int index, const char *key, size_t *len)
-{
-    const char *value = NULL;
-    int type = lua_getfield(L, index, key);
-
-    *len = 0;
-    if (type == LUA_TSTRING) {
-        value = lua_tolstring(L, -1, len);
-    } else if (type != LUA_TNIL) {
-        run_blame(L, "%s wants text, not a %s", key, lua_typename(L, type));
-    }
-    lua_pop(L, 1);
-    return value;
-}
-
-/* A value that is refused, in words: '25' in quotes looks like a number, and is none.
- * [-0, +1] MAY_THROW */
-static const char *given(lua_State *L)
+/* Describes the rejected value on top of the stack for an error message. Strings are marked, so
+ * that "25" is not mistaken for a number. [-0, +1] MAY_THROW */
+static const char *describe_bad_value(lua_State *L)
 {
     return lua_type(L, -1) == LUA_TSTRING
                ? lua_pushfstring(L, "the text \"%s\"", lua_tostring(L, -1))
                : sandbox_tostring(L, -1);
 }
 
-static int64_t whole(
+static int64_t get_integer_field(
     lua_State *L, int index, const char *key, int64_t otherwise, int64_t min, int64_t max)
 {
     int64_t value = otherwise;
@@ -66,16 +56,16 @@ static int64_t whole(
     if (type != LUA_TNIL) {
         value = type == LUA_TNUMBER ? lua_tointegerx(L, -1, &is_integer) : 0;
         if (!is_integer || value < min || value > max) {
-            run_blame(
-                L, "%s wants a whole number from %lld to %lld, not %s", key, (long long)min,
-                (long long)max, given(L));
+            policy_raise_lua_error(
+                L, "%s must be a whole number from %lld to %lld, not %s", key, (long long)min,
+                (long long)max, describe_bad_value(L));
         }
     }
     lua_pop(L, 1);
     return value;
 }
 
-static bool truth(lua_State *L, int index, const char *key, bool otherwise)
+static bool get_boolean_field(lua_State *L, int index, const char *key, bool otherwise)
 {
     bool value = otherwise;
     int type = lua_getfield(L, index, key);
@@ -83,28 +73,29 @@ static bool truth(lua_State *L, int index, const char *key, bool otherwise)
     if (type == LUA_TBOOLEAN) {
         value = lua_toboolean(L, -1);
     } else if (type != LUA_TNIL) {
-        run_blame(L, "%s wants true or false, not a %s", key, lua_typename(L, type));
+        policy_raise_lua_error(L, "%s must be true or false, not a %s", key, lua_typename(L, type));
     }
     lua_pop(L, 1);
     return value;
 }
 
-static int word(lua_State *L, int index, const char *key, const char *const *words, int otherwise)
+static int parse_choice(lua_State *L, const char *key, const char *const *words, const char *value)
 {
-    const char *value = text(L, index, key, NULL);
+    int i = table_find_word(words, value);
 
-    if (value == NULL) {
-        return otherwise;
-    }
-    for (int i = 0; words[i] != NULL; i++) {
-        if (strcmp(words[i], value) == 0) {
-            return i;
-        }
-    }
-    return run_blame(L, "%s = \"%s\": there is no such choice", key, value);
+    return i >= 0 ? i
+                  : policy_raise_lua_error(L, "%s = \"%s\": there is no such choice", key, value);
 }
 
-static int64_t seconds_ms(lua_State *L, int index, const char *key, double otherwise)
+static int get_choice_field(
+    lua_State *L, int index, const char *key, const char *const *words, int otherwise)
+{
+    const char *value = get_string_field(L, index, key, NULL);
+
+    return value != NULL ? parse_choice(L, key, words, value) : otherwise;
+}
+
+static int64_t get_duration_ms(lua_State *L, int index, const char *key, double otherwise)
 {
     double seconds = otherwise;
     int type = lua_getfield(L, index, key);
@@ -113,16 +104,18 @@ static int64_t seconds_ms(lua_State *L, int index, const char *key, double other
         seconds = lua_tonumber(L, -1);
     }
     if ((type != LUA_TNIL && type != LUA_TNUMBER) || !(seconds >= 0 && seconds <= 86400 * 7)) {
-        run_blame(L, "%s wants seconds from 0 to a week, not %s", key, given(L));
+        policy_raise_lua_error(
+            L, "%s must be a number of seconds from 0 to a week, not %s", key,
+            describe_bad_value(L));
     }
     lua_pop(L, 1);
-    /* At least one: a loop of sleeps of no time would never let the time go on. */
+    /* Return at least 1 ms: a loop of zero-length sleeps would never let time advance. */
     return seconds < 0.001 ? 1 : (int64_t)(seconds * 1000 + 0.5);
 }
 
-/* Room for an array of a request. The place above the request table holds a chain of them.
+/* Allocates an array for a request, as a userdata in the chain that is anchored at `index` + 1.
  * [-0, +0] MAY_THROW */
-static void *request_keep(lua_State *L, int index, size_t size)
+static void *alloc_request_array(lua_State *L, int index, size_t size)
 {
     void *memory = lua_newuserdatauv(L, size, 1);
 
@@ -132,108 +125,107 @@ static void *request_keep(lua_State *L, int index, size_t size)
     return memory;
 }
 
-/* What is read while the policy is loaded outlives the script's own table. */
-static const char *lasting(lua_State *L, int index)
+/* Returns the Lua string at `index`. During loading it is protected from garbage collection. */
+static const char *get_gc_protected_string(lua_State *L, int index)
 {
-    return host_policy(L)->loading ? table_anchor(L, index) : lua_tostring(L, index);
+    return host_policy(L)->loading ? table_anchor_string(L, index) : lua_tostring(L, index);
 }
 
-/* ---- Kinds ------------------------------------------------------------------------------ */
+/* ---- Readers for each kind of request ---------------------------------------------------- */
 
-static void read_tcp(lua_State *L, int index, struct world_request *request)
+static void read_tcp_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = seconds_ms(L, index, "timeout", 5);
-    request->patience_ms = seconds_ms(L, index, "patience", 0);
-    request->u.tcp.host = must(L, index, "host", "tcp");
-    request->u.tcp.port = (int)whole(L, index, "port", 0, 1, 65535);
-    request->u.tcp.send = bytes(L, index, "send", &request->u.tcp.send_len);
-    request->u.tcp.expect = text(L, index, "expect", NULL);
+    request->timeout_ms = get_duration_ms(L, index, "timeout", 5);
+    request->response_timeout_ms = get_duration_ms(L, index, "response_timeout", 0);
+    request->u.tcp.host = get_required_string(L, index, "host", "tcp");
+    request->u.tcp.port = (int)get_integer_field(L, index, "port", 0, 1, 65535);
+    request->u.tcp.send = get_bytes_field(L, index, "send", &request->u.tcp.send_len);
+    request->u.tcp.expect = get_string_field(L, index, "expect", NULL);
     if (request->u.tcp.port == 0) {
-        run_blame(L, "tcp wants port = 1 to 65535");
+        policy_raise_lua_error(L, "tcp must be given port = 1 to 65535");
     }
 }
 
-static void read_ping(lua_State *L, int index, struct world_request *request)
+static void read_ping_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = seconds_ms(L, index, "timeout", 1);
-    request->u.ping.host = must(L, index, "host", "ping");
+    request->timeout_ms = get_duration_ms(L, index, "timeout", 1);
+    request->u.ping.host = get_required_string(L, index, "host", "ping");
 }
 
-static void read_mail(lua_State *L, int index, struct world_request *request)
+static void read_mail_request(lua_State *L, int index, struct world_request *request)
 {
     static const char *const protos[] = {"smtp", "imap", "pop3", NULL};
     static const char *const tls[] = {"none", "starttls", "tls", NULL};
     static const int ports[][3] = {{25, 25, 465}, {143, 143, 993}, {110, 110, 995}};
 
-    request->timeout_ms = seconds_ms(L, index, "timeout", 5);
-    request->patience_ms = seconds_ms(L, index, "patience", 0);
-    request->u.mail.proto = (enum world_mail_proto)word(L, index, "proto", protos, WORLD_SMTP);
-    request->u.mail.tls = (enum world_tls)word(L, index, "tls", tls, WORLD_PLAIN);
-    request->u.mail.host = must(L, index, "host", "mail");
-    request->u.mail.port =
-        (int)whole(L, index, "port", ports[request->u.mail.proto][request->u.mail.tls], 1, 65535);
-    request->u.mail.verify = truth(L, index, "verify", false);
-    request->u.mail.ca_file = text(L, index, "ca_file", NULL);
+    request->timeout_ms = get_duration_ms(L, index, "timeout", 5);
+    request->response_timeout_ms = get_duration_ms(L, index, "response_timeout", 0);
+    request->u.mail.proto =
+        (enum world_mail_proto)get_choice_field(L, index, "proto", protos, WORLD_SMTP);
+    request->u.mail.tls = (enum world_tls)get_choice_field(L, index, "tls", tls, WORLD_PLAIN);
+    request->u.mail.host = get_required_string(L, index, "host", "mail");
+    request->u.mail.port = (int)get_integer_field(
+        L, index, "port", ports[request->u.mail.proto][request->u.mail.tls], 1, 65535);
+    request->u.mail.verify = get_boolean_field(L, index, "verify", false);
+    request->u.mail.ca_file = get_string_field(L, index, "ca_file", NULL);
 }
 
-static void read_pairs(
+/* Reads the table in field `key`, sorted by name. `*pairs` and `*count` must be zero. */
+static void read_string_pairs(
     lua_State *L, int index, const char *key, const struct world_pair **pairs, int *count)
 {
     struct world_pair *pair;
     int n = 0, type = lua_getfield(L, index, key);
 
-    *pairs = NULL;
-    *count = 0;
     if (type == LUA_TNIL) {
         lua_pop(L, 1);
         return;
     }
     if (type != LUA_TTABLE) {
-        run_blame(L, "%s wants a table of names and texts", key);
+        policy_raise_lua_error(L, "%s must be a table with string keys and string values", key);
     }
     for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
         if (lua_type(L, -2) != LUA_TSTRING || lua_type(L, -1) != LUA_TSTRING) {
-            run_blame(L, "%s wants a table of names and texts", key);
+            policy_raise_lua_error(L, "%s must be a table with string keys and string values", key);
         }
         if (strlen(lua_tostring(L, -1)) != lua_rawlen(L, -1)) {
-            run_blame(L, "%s: %.64s has a zero byte in it", key, lua_tostring(L, -2));
+            policy_raise_lua_error(L, "%s: %.64s has a zero byte in it", key, lua_tostring(L, -2));
         }
         n++;
     }
-    pair = request_keep(L, index, (size_t)(n + 1) * sizeof *pair);
+    pair = alloc_request_array(L, index, (size_t)(n + 1) * sizeof *pair);
     *pairs = pair;
-    *count = n;
     for (lua_pushnil(L); lua_next(L, -2); lua_pop(L, 1)) {
-        struct world_pair item = {.name = lasting(L, -2), .value = lasting(L, -1)};
-        int at = (int)(pair - *pairs);
+        struct world_pair item = {
+            .name = get_gc_protected_string(L, -2), .value = get_gc_protected_string(L, -1)};
+        int at = (*count)++;
 
-        for (; at > 0 && strcmp((*pairs)[at - 1].name, item.name) > 0; at--) {
-            memcpy((void *)&(*pairs)[at], &(*pairs)[at - 1], sizeof item);
+        for (; at > 0 && strcmp(pair[at - 1].name, item.name) > 0; at--) {
+            pair[at] = pair[at - 1];
         }
-        memcpy((void *)&(*pairs)[at], &item, sizeof item);
-        pair++;
+        pair[at] = item;
     }
     lua_pop(L, 1);
 }
 
-static void read_http(lua_State *L, int index, struct world_request *request)
+static void read_http_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = seconds_ms(L, index, "timeout", 10);
-    request->patience_ms = seconds_ms(L, index, "patience", 0);
-    request->u.http.method = text(L, index, "method", "GET");
-    request->u.http.url = must(L, index, "url", "http");
-    request->u.http.connect_to = text(L, index, "connect_to", NULL);
-    request->u.http.body = bytes(L, index, "body", &request->u.http.body_len);
-    request->u.http.expect = (int)whole(L, index, "expect", 0, 100, 599);
-    request->u.http.match = text(L, index, "match", NULL);
-    request->u.http.verify = truth(L, index, "verify", true);
-    request->u.http.ca_file = text(L, index, "ca_file", NULL);
-    request->u.http.secret = text(L, index, "secret", NULL);
-    request->u.http.body_secret = text(L, index, "body_secret", NULL);
-    request->u.http.effect = text(L, index, "effect", NULL);
-    request->u.http.asks = text(L, index, "asks", NULL);
-    request->u.http.body_max = (size_t)whole(L, index, "body_max", 65536, 0, 1 << 20);
-    read_pairs(L, index, "headers", &request->u.http.header, &request->u.http.n_headers);
+    request->timeout_ms = get_duration_ms(L, index, "timeout", 10);
+    request->response_timeout_ms = get_duration_ms(L, index, "response_timeout", 0);
+    request->u.http.method = get_string_field(L, index, "method", "GET");
+    request->u.http.url = get_required_string(L, index, "url", "http");
+    request->u.http.connect_to = get_string_field(L, index, "connect_to", NULL);
+    request->u.http.body = get_bytes_field(L, index, "body", &request->u.http.body_len);
+    request->u.http.expect = (int)get_integer_field(L, index, "expect", 0, 100, 599);
+    request->u.http.match = get_string_field(L, index, "match", NULL);
+    request->u.http.verify = get_boolean_field(L, index, "verify", true);
+    request->u.http.ca_file = get_string_field(L, index, "ca_file", NULL);
+    request->u.http.secret = get_string_field(L, index, "secret", NULL);
+    request->u.http.body_secret = get_string_field(L, index, "body_secret", NULL);
+    request->u.http.effect = get_string_field(L, index, "effect", NULL);
+    request->u.http.query = get_string_field(L, index, "query", NULL);
+    request->u.http.body_max = (size_t)get_integer_field(L, index, "body_max", 65536, 0, 1 << 20);
+    read_string_pairs(L, index, "headers", &request->u.http.header, &request->u.http.n_headers);
 }
 
 static void read_argv(lua_State *L, int index, struct world_request *request)
@@ -243,25 +235,28 @@ static void read_argv(lua_State *L, int index, struct world_request *request)
     lua_Integer count = table ? (lua_Integer)lua_rawlen(L, -1) : 0;
 
     if (count < 1) {
-        run_blame(L, "exec wants command = { \"program\", \"argument\", … }");
+        policy_raise_lua_error(L, "exec must be given command = { \"program\", \"argument\", … }");
     }
     if (count > 1024) {
-        run_blame(L, "exec: a command of more than 1024 words");
+        policy_raise_lua_error(L, "exec: the command has more than 1024 arguments");
     }
-    argv = request_keep(L, index, (size_t)(count + 1) * sizeof *argv);
+    argv = alloc_request_array(L, index, (size_t)(count + 1) * sizeof *argv);
     for (lua_Integer i = 0; i < count; i++) {
         int type = lua_rawgeti(L, -1, i + 1);
 
-        if (type == LUA_TNUMBER) { /* its text takes its place in the table */
+        /* replace the number with its string, which the table then anchors */
+        if (type == LUA_TNUMBER) {
             lua_tostring(L, -1);
             lua_pushvalue(L, -1);
             lua_rawseti(L, -3, i + 1);
         } else if (type != LUA_TSTRING) {
-            run_blame(L, "exec: word %d of the command is a %s", (int)i + 1, lua_typename(L, type));
+            policy_raise_lua_error(
+                L, "exec: argument %d of the command is a %s", (int)i + 1, lua_typename(L, type));
         }
-        argv[i] = lasting(L, -1);
+        argv[i] = get_gc_protected_string(L, -1);
         if (strlen(argv[i]) != lua_rawlen(L, -1)) {
-            run_blame(L, "exec: word %d of the command has a zero byte in it", (int)i + 1);
+            policy_raise_lua_error(
+                L, "exec: argument %d of the command has a zero byte in it", (int)i + 1);
         }
         lua_pop(L, 1);
     }
@@ -270,30 +265,29 @@ static void read_argv(lua_State *L, int index, struct world_request *request)
     request->u.exec.argv = argv;
 }
 
-/* The node that the request is for: by name, or its view. */
-static const char *node_name(lua_State *L, int index)
+/* Returns the name of the request's `node`, which is given as a name or a node object; or NULL. */
+static const char *read_node_name(lua_State *L, int index)
 {
     const struct site *site = host_policy(L)->site;
     int type = lua_getfield(L, index, "node"), node = GROUP_NOBODY;
 
     if (type == LUA_TSTRING) {
-        while (++node < site->n_nodes && strcmp(site->node[node].name, lua_tostring(L, -1)) != 0) {
-        }
+        node = names_find(NODES_OF(site), lua_tostring(L, -1));
     } else if (type != LUA_TNIL) {
-        node = view_node(L, -1);
+        node = view_get_node_index(L, -1);
     }
-    if (type != LUA_TNIL && (node == GROUP_NOBODY || node == site->n_nodes)) {
-        run_blame(L, "there is no node \"%s\" in this group", sandbox_tostring(L, -1));
+    if (type != LUA_TNIL && node == GROUP_NOBODY) {
+        policy_raise_lua_error(L, "there is no node \"%s\" in this group", sandbox_tostring(L, -1));
     }
     lua_pop(L, 1);
     return node != GROUP_NOBODY ? site->node[node].name : NULL;
 }
 
-/* The <host> of a fence that the request is for, or NULL. */
-static const char *host_name(lua_State *L, int index)
+/* Returns the request's `host`, which must name a <host> of a fence; NULL if not set. */
+static const char *read_target_host_option(lua_State *L, int index)
 {
     const struct site *site = host_policy(L)->site;
-    const char *name = text(L, index, "host", NULL);
+    const char *name = get_string_field(L, index, "host", NULL);
 
     for (int i = 0; name != NULL && i < site->n_fences; i++) {
         if (names_find(NAMES_OF(site->fence[i].host, site->fence[i].n_hosts), name) >= 0) {
@@ -301,137 +295,140 @@ static const char *host_name(lua_State *L, int index)
         }
     }
     if (name != NULL) {
-        run_blame(L, "no fence of this group has a <host> \"%s\"", name);
+        policy_raise_lua_error(L, "no fence of this group has a <host> \"%s\"", name);
     }
     return NULL;
 }
 
-static void read_variables(
+static void read_env_variables(
     lua_State *L, int index, const char *key, const struct world_pair **pairs, int *count)
 {
     static const char letters[] = "0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
-    read_pairs(L, index, key, pairs, count);
+    read_string_pairs(L, index, key, pairs, count);
     for (int i = 0; i < *count; i++) {
         const char *name = (*pairs)[i].name;
 
         if (name[0] <= '9' || name[strspn(name, letters)] != '\0') {
-            run_blame(
+            policy_raise_lua_error(
                 L, "%s: \"%.64s\" is not a variable's name: use letters, digits and _", key, name);
         }
     }
 }
 
-static void read_login(lua_State *L, int index, struct world_request *request)
+static void read_login_user_and_sudo(lua_State *L, int index, struct world_request *request)
 {
     if (lua_getfield(L, index, "login") == LUA_TTABLE) {
-        table_plain(L, lua_gettop(L), "login");
-        request->login.user = text(L, -1, "user", NULL);
-        request->login.sudo = truth(L, -1, "sudo", false);
+        table_check_no_metatable(L, lua_gettop(L), "login");
+        request->login.user = get_string_field(L, -1, "user", NULL);
+        request->login.sudo = get_boolean_field(L, -1, "sudo", false);
     }
     lua_pop(L, 1);
 }
 
-static void read_exec(lua_State *L, int index, struct world_request *request)
+static void read_exec_request(lua_State *L, int index, struct world_request *request)
 {
     static const char *const tools[] = {"rsync", "robocopy", NULL};
-    int tool = word(L, index, "progress", tools, -1);
+    int tool = get_choice_field(L, index, "progress", tools, -1);
 
-    request->timeout_ms = seconds_ms(L, index, "timeout", 10);
-    request->u.exec.node = node_name(L, index);
-    request->u.exec.host = host_name(L, index);
+    request->timeout_ms = get_duration_ms(L, index, "timeout", 10);
+    request->u.exec.node = read_node_name(L, index);
+    request->u.exec.host = read_target_host_option(L, index);
     read_argv(L, index, request);
-    read_login(L, index, request);
-    read_variables(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
-    read_variables(L, index, "secrets", &request->u.exec.secret, &request->u.exec.n_secrets);
-    request->u.exec.input = bytes(L, index, "input", &request->u.exec.input_len);
-    request->u.exec.output_max = (size_t)whole(L, index, "output_max", 65536, 0, 1 << 20);
-    request->u.exec.effect = text(L, index, "effect", NULL);
-    request->u.exec.asks = text(L, index, "asks", NULL);
-    request->u.exec.fresh = truth(L, index, "fresh", false);
-    request->u.exec.urgent = truth(L, index, "urgent", false);
-    request->u.exec.share = truth(L, index, "share", false);
-    request->u.exec.housekeeping = truth(L, index, "housekeeping", false);
-    request->u.exec.confidential = truth(L, index, "confidential", false);
+    read_login_user_and_sudo(L, index, request);
+    read_env_variables(L, index, "env", &request->u.exec.env, &request->u.exec.n_env);
+    read_env_variables(L, index, "secrets", &request->u.exec.secret, &request->u.exec.n_secrets);
+    request->u.exec.input = get_bytes_field(L, index, "input", &request->u.exec.input_len);
+    request->u.exec.output_max =
+        (size_t)get_integer_field(L, index, "output_max", 65536, 0, 1 << 20);
+    request->u.exec.effect = get_string_field(L, index, "effect", NULL);
+    request->u.exec.query = get_string_field(L, index, "query", NULL);
+    request->u.exec.fresh = get_boolean_field(L, index, "fresh", false);
+    request->u.exec.urgent = get_boolean_field(L, index, "urgent", false);
+    request->u.exec.share = get_boolean_field(L, index, "share", false);
+    request->u.exec.housekeeping = get_boolean_field(L, index, "housekeeping", false);
+    request->u.exec.confidential = get_boolean_field(L, index, "confidential", false);
     request->u.exec.progress = tool >= 0 ? tools[tool] : NULL;
 }
 
-static void read_address(lua_State *L, int index, struct world_request *request)
+static void read_floating_address_request(lua_State *L, int index, struct world_request *request)
 {
     static const char *const ops[] = {"add", "delete", "present", "announce", "unique", NULL};
     const struct site *site = host_policy(L)->site;
 
-    request->timeout_ms = seconds_ms(L, index, "timeout", 5);
-    request->u.address.op = (enum world_address_op)word(L, index, "op", ops, WORLD_ADDRESS_PRESENT);
-    request->u.address.node = node_name(L, index);
-    read_login(L, index, request);
-    request->u.address.interface = text(L, index, "interface", site->interface);
-    request->u.address.label = text(L, index, "label", NULL);
-    request->u.address.address = text(L, index, "address", site->floating);
+    request->timeout_ms = get_duration_ms(L, index, "timeout", 5);
+    request->u.address.op =
+        (enum world_address_op)get_choice_field(L, index, "op", ops, WORLD_ADDRESS_PRESENT);
+    request->u.address.node = read_node_name(L, index);
+    read_login_user_and_sudo(L, index, request);
+    request->u.address.interface = get_string_field(L, index, "interface", site->interface);
+    request->u.address.label = get_string_field(L, index, "label", NULL);
+    request->u.address.address = get_string_field(L, index, "address", site->floating);
     if (request->u.address.node == NULL) {
-        run_blame(L, "address wants a node");
+        policy_raise_lua_error(L, "an address request must name a node");
     }
     if (request->u.address.interface == NULL || request->u.address.address == NULL) {
-        run_blame(
-            L, "address wants %s = \"…\"",
+        policy_raise_lua_error(
+            L, "address must be given %s = \"…\"",
             request->u.address.interface == NULL ? "interface" : "address");
     }
 }
 
-static void read_hook(lua_State *L, int index, struct world_request *request)
+static void read_hook_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = seconds_ms(L, index, "timeout", 10);
-    request->u.hook.event = must(L, index, "event", "hook");
+    request->timeout_ms = get_duration_ms(L, index, "timeout", 10);
+    request->u.hook.event = get_required_string(L, index, "event", "hook");
     request->u.hook.wall_ms = host_policy(L)->world->ops->wall_ms(host_policy(L)->world);
-    read_pairs(L, index, "facts", &request->u.hook.fact, &request->u.hook.n_facts);
-    request->u.hook.json = text(L, index, "json", NULL);
+    read_string_pairs(L, index, "facts", &request->u.hook.fact, &request->u.hook.n_facts);
+    request->u.hook.json = get_string_field(L, index, "json", NULL);
 }
 
-static void read_ssh(lua_State *L, int index, struct world_request *request)
+static void read_ssh_request(lua_State *L, int index, struct world_request *request)
 {
-    request->timeout_ms = seconds_ms(L, index, "timeout", 1);
-    request->patience_ms = seconds_ms(L, index, "patience", 0);
-    request->u.ssh.node = node_name(L, index);
+    request->timeout_ms = get_duration_ms(L, index, "timeout", 1);
+    request->response_timeout_ms = get_duration_ms(L, index, "response_timeout", 0);
+    request->u.ssh.node = read_node_name(L, index);
     if (request->u.ssh.node == NULL) {
-        run_blame(L, "ssh wants a node");
+        policy_raise_lua_error(L, "an ssh request must name a node");
     }
 }
 
 static const char *const kinds[] = {"sleep", "tcp",     "ping", "mail", "http",
                                     "exec",  "address", "hook", "ssh",  NULL};
 
-enum world_kind request_kind(lua_State *L, const char *name)
+enum world_kind request_parse_kind(lua_State *L, const char *name)
 {
-    int kind = 0;
-
-    while (kinds[kind] != NULL && strcmp(kinds[kind], name) != 0) {
-        kind++;
-    }
-    if (kinds[kind] == NULL) {
-        run_blame(L, "kind = \"%s\": there is no such choice", name);
-    }
-    return (enum world_kind)kind;
+    return (enum world_kind)parse_choice(L, "kind", kinds, name);
 }
 
-void request_read(lua_State *L, enum world_kind kind, int node, struct world_request *request)
+void request_read_from_lua_table(
+    lua_State *L, enum world_kind kind, int node, struct world_request *request)
 {
     static void (*const readers[])(lua_State *, int, struct world_request *) = {
-        NULL,      read_tcp,     read_ping, read_mail, read_http,
-        read_exec, read_address, read_hook, read_ssh,
+        NULL,
+        read_tcp_request,
+        read_ping_request,
+        read_mail_request,
+        read_http_request,
+        read_exec_request,
+        read_floating_address_request,
+        read_hook_request,
+        read_ssh_request,
     };
     int index = lua_gettop(L);
 
     if (lua_type(L, index) != LUA_TTABLE) {
-        run_blame(L, "%s wants a table { … }, not a %s", kinds[kind], luaL_typename(L, index));
+        policy_raise_lua_error(
+            L, "%s must be given a table { … }, not a %s", kinds[kind], luaL_typename(L, index));
     }
     luaL_checkstack(L, 8, NULL);
-    table_plain(L, index, kinds[kind]);
-    lua_pushnil(L); /* see keep */
+    table_check_no_metatable(L, index, kinds[kind]);
+    lua_pushnil(L); /* anchor for the arrays of alloc_request_array */
     memset(request, 0, sizeof *request);
     request->group = host_policy(L)->site->group;
     request->kind = kind;
     if (kind == WORLD_SLEEP) {
-        request->timeout_ms = seconds_ms(L, index, "timeout", 0);
+        request->timeout_ms = get_duration_ms(L, index, "timeout", 0);
     } else {
         readers[kind](L, index, request);
     }
@@ -439,11 +436,9 @@ void request_read(lua_State *L, enum world_kind kind, int node, struct world_req
         request->u.exec.node = host_policy(L)->site->node[node].name;
     }
     if (kind == WORLD_EXEC && request->u.exec.node != NULL && request->u.exec.host != NULL) {
-        run_blame(L, "exec wants a node or a host, not both");
+        policy_raise_lua_error(L, "a call of exec must name either a node or a host, not both");
     }
 }
-
-/* ---- Results --------------------------------------------------------------------------------- */
 
 void request_push_result(lua_State *L, const struct world_result *result)
 {
@@ -459,14 +454,13 @@ void request_push_result(lua_State *L, const struct world_result *result)
     lua_setfield(L, -2, "code");
     lua_pushnumber(L, (lua_Number)result->latency_us / 1e6);
     lua_setfield(L, -2, "latency");
-    lua_pushstring(L, result->detail);
-    lua_setfield(L, -2, "detail");
+    table_set_string(L, "detail", result->detail);
     lua_pushlstring(L, result->out, result->out_len);
     lua_setfield(L, -2, "out");
     lua_pushlstring(L, result->err, result->err_len);
     lua_setfield(L, -2, "err");
-    lua_pushboolean(L, result->cut);
-    lua_setfield(L, -2, "cut");
+    lua_pushboolean(L, result->truncated);
+    lua_setfield(L, -2, "truncated");
     lua_pushboolean(L, result->terminated);
     lua_setfield(L, -2, "terminated");
     lua_pushboolean(L, result->refused);

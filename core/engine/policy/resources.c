@@ -1,45 +1,47 @@
-/* The resources of a policy, and the result of a status check, read into C. */
+/* Copies a policy's resources, and the result of a status check, from Lua into C. */
 #include "base/text.h"
 #include "engine/policy/host.h"
 
 #include <lauxlib.h>
 #include <stdio.h>
 
-#define STATUS_HEAD   5 /* boot, stopped at shutdown, listener, has a share, recovery */
-#define STATUS_FIELDS 6 /* of a resource: state, restarts, two timeouts, detail, by probe */
+/* Items of a status list: first boot, shutdown, listener, share and recovery; then for each
+ * resource its state, restarts, two timeouts, detail and by_probe. */
+#define STATUS_HEAD   5
+#define STATUS_FIELDS 6
 
-/* [-0, +0] MAY_THROW */
-static void read_text(lua_State *L, int index, const char *key, char *text, size_t size)
+/* Copies the required string field `key` of a resource into `text`. [-0, +0] MAY_THROW */
+static void read_resource_string(lua_State *L, int index, const char *key, char *text, size_t size)
 {
     if (lua_getfield(L, index, key) != LUA_TSTRING || lua_rawlen(L, -1) >= size) {
-        table_fail(
+        table_raise_error(
             L, index, "the %s of a resource must be a text of at most %zu bytes", key, size - 1);
     }
     snprintf(text, size, "%s", lua_tostring(L, -1));
     lua_pop(L, 1);
 }
 
-/* [-0, +0] MAY_THROW */
+/* Copies the Lua resource table at `index` into the policy's resource `i`. [-0, +0] MAY_THROW */
 static void read_resource(lua_State *L, int index, int i)
 {
     struct policy_table *table = &host_policy(L)->table;
     struct group_resource_rules *rules = &table->rules.resource[i];
 
-    read_text(L, index, "name", rules->name, sizeof rules->name);
-    read_text(L, index, "kind", rules->kind, sizeof rules->kind);
-    rules->start_timeout_ms = table_ms(L, index, "start_timeout", 0, 0);
-    rules->stop_timeout_ms = table_ms(L, index, "stop_timeout", 0, 0);
-    rules->address = table_bool(L, index, "address", false);
-    rules->exclusive = table_bool(L, index, "exclusive", true);
-    rules->stops_first = table_bool(L, index, "stops_first", false);
-    table->resource[i].port = table_int(L, index, "port", 0, 0, 65535);
+    read_resource_string(L, index, "name", rules->name, sizeof rules->name);
+    read_resource_string(L, index, "kind", rules->kind, sizeof rules->kind);
+    rules->start_timeout_ms = table_get_duration_ms(L, index, "start_timeout", 0, 0);
+    rules->stop_timeout_ms = table_get_duration_ms(L, index, "stop_timeout", 0, 0);
+    rules->address = table_get_bool(L, index, "address", false);
+    rules->exclusive = table_get_bool(L, index, "exclusive", true);
+    rules->stops_first = table_get_bool(L, index, "stops_first", false);
+    table->resource[i].port = table_get_int(L, index, "port", 0, 0, 65535);
     lua_getfield(L, index, "start_hook");
-    table->resource[i].start_hook = table_anchor(L, -1);
+    table->resource[i].start_hook = table_anchor_string(L, -1);
     lua_pop(L, 1);
-    if (lua_getfield(L, index, "thing") != LUA_TSTRING) {
-        table_fail(L, index, "the thing of a resource must be a text");
+    if (lua_getfield(L, index, "sim_name") != LUA_TSTRING) {
+        table_raise_error(L, index, "the field `sim_name` of a resource must be a text");
     }
-    table->resource[i].thing = table_anchor(L, -1);
+    table->resource[i].sim_name = table_anchor_string(L, -1);
     lua_pop(L, 1);
 }
 
@@ -49,30 +51,30 @@ void resources_read(lua_State *L, int index)
     int count = type == LUA_TTABLE ? (int)lua_rawlen(L, at) : 0;
 
     if (count == 0 || count > GROUP_RESOURCES_MAX) {
-        table_fail(L, index, "a group needs 1 to %d resources", GROUP_RESOURCES_MAX);
+        table_raise_error(L, index, "a group needs 1 to %d resources", GROUP_RESOURCES_MAX);
     }
     for (int i = 0; i < count; i++) {
         if (lua_rawgeti(L, at, i + 1) != LUA_TTABLE) {
-            table_fail(L, index, "resources: item %d is not a resource", i + 1);
+            table_raise_error(L, index, "resources: item %d is not a resource", i + 1);
         }
         read_resource(L, at + 1, i);
         lua_pop(L, 1);
     }
     host_policy(L)->table.rules.n_resources = count;
     lua_getfield(L, at, "stop_list");
-    host_policy(L)->table.stop_list = table_anchor(L, -1);
+    host_policy(L)->table.stop_list = table_anchor_string(L, -1);
     lua_pop(L, 2);
 }
 
-static void copy_item(lua_State *L, int index, int item, char *text, size_t size)
+static void copy_lua_list_string(lua_State *L, int index, int item, char *text, size_t size)
 {
     text_copy(text, size, lua_rawgeti(L, index, item) == LUA_TSTRING ? lua_tostring(L, -1) : "");
-    text_plain(text, "");
+    text_replace_controls(text, "");
     lua_pop(L, 1);
 }
 
-/* Returns 0 for what is not a number from 0 to `max`. */
-static double read_number(lua_State *L, int index, int item, double max)
+/* Returns item `item` of the list at `index`, or 0 unless it is a number from 0 to `max`. */
+static double read_lua_list_number(lua_State *L, int index, int item, double max)
 {
     double number = lua_rawgeti(L, index, item) == LUA_TNUMBER ? lua_tonumber(L, -1) : 0;
 
@@ -80,7 +82,7 @@ static double read_number(lua_State *L, int index, int item, double max)
     return number >= 0 && number <= max ? number : 0;
 }
 
-static bool read_flag(lua_State *L, int index, int item)
+static bool read_lua_list_boolean(lua_State *L, int index, int item)
 {
     bool flag = lua_rawgeti(L, index, item) == LUA_TBOOLEAN && lua_toboolean(L, -1);
 
@@ -93,22 +95,22 @@ bool resources_read_status(lua_State *L, int index, struct group_status *status)
     if (lua_type(L, index) != LUA_TTABLE || !lua_checkstack(L, 1)) {
         return false;
     }
-    copy_item(L, index, 1, status->boot, sizeof status->boot);
-    status->stopped_at_shutdown = read_flag(L, index, 2);
-    status->has_share = read_flag(L, index, 4);
-    status->recovery_ms = (int64_t)(read_number(L, index, 5, 1e7) * 1000);
-    copy_item(L, index, 3, status->listener, sizeof status->listener);
+    copy_lua_list_string(L, index, 1, status->boot, sizeof status->boot);
+    status->stopped_at_shutdown = read_lua_list_boolean(L, index, 2);
+    status->has_share = read_lua_list_boolean(L, index, 4);
+    status->recovery_ms = (int64_t)(read_lua_list_number(L, index, 5, 1e7) * 1000);
+    copy_lua_list_string(L, index, 3, status->listener, sizeof status->listener);
     for (int i = 0; i < host_policy(L)->table.rules.n_resources; i++) {
         struct group_resource_status *one = &status->resource[i];
         int first = STATUS_HEAD + i * STATUS_FIELDS + 1;
 
-        one->state =
-            (enum group_resource_state)read_number(L, index, first, GROUP_RESOURCE_PENDING);
-        one->restarts = (int)read_number(L, index, first + 1, 1e9);
-        one->start_timeout_ms = (int64_t)(read_number(L, index, first + 2, 1e7) * 1000);
-        one->stop_timeout_ms = (int64_t)(read_number(L, index, first + 3, 1e7) * 1000);
-        one->by_probe = read_flag(L, index, first + 5);
-        copy_item(L, index, first + 4, one->detail, sizeof one->detail);
+        one->state = (enum group_resource_state)read_lua_list_number(
+            L, index, first, GROUP_RESOURCE_PENDING);
+        one->restarts = (int)read_lua_list_number(L, index, first + 1, 1e9);
+        one->start_timeout_ms = (int64_t)(read_lua_list_number(L, index, first + 2, 1e7) * 1000);
+        one->stop_timeout_ms = (int64_t)(read_lua_list_number(L, index, first + 3, 1e7) * 1000);
+        one->by_probe = read_lua_list_boolean(L, index, first + 5);
+        copy_lua_list_string(L, index, first + 4, one->detail, sizeof one->detail);
     }
     return true;
 }

@@ -1,5 +1,6 @@
 #include "base/text.h"
 #include "engine/policy/host.h"
+#include "engine/policy/lint/hint.h"
 
 #include <assert.h>
 #include <lauxlib.h>
@@ -7,24 +8,24 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TRACEBACK_LEVELS 8 /* levels of a traceback that are shown */
-#define TRACEBACK_COUNT                                                                            \
-    200 /* levels that are looked at: finding each costs as much as it is deep */
+#define TRACEBACK_LEVELS 8   /* levels of a traceback that are shown */
+#define TRACEBACK_COUNT  200 /* stack levels that are examined; finding level n takes O(n) */
 
-static const char *source_name(const lua_Debug *ar)
+static const char *get_source_name(const lua_Debug *ar)
 {
     return ar->source[0] == '@' ? ar->source + 1 : ar->short_src;
 }
 
-void run_where(lua_State *L, bool outside, char *buffer, size_t size)
+void run_format_location(lua_State *L, bool outside, char *buffer, size_t size)
 {
     const struct policy *policy = host_policy(L);
     lua_Debug ar;
 
     for (int level = 0; lua_getstack(L, level, &ar); level++) {
         lua_getinfo(L, "Sl", &ar);
-        if (ar.currentline > 0 && !(outside && strcmp(source_name(&ar), policy->file[0]) == 0)) {
-            snprintf(buffer, size, "%s:%d", source_name(&ar), ar.currentline);
+        if (ar.currentline > 0 &&
+            !(outside && strcmp(get_source_name(&ar), policy->file[0]) == 0)) {
+            snprintf(buffer, size, "%s:%d", get_source_name(&ar), ar.currentline);
             return;
         }
     }
@@ -35,20 +36,32 @@ void run_where(lua_State *L, bool outside, char *buffer, size_t size)
                                  : 1);
 }
 
-int run_own_line(lua_State *L)
+int run_find_policy_line(lua_State *L)
 {
     lua_Debug ar;
 
     for (int level = 0; level < TRACEBACK_COUNT && lua_getstack(L, level, &ar); level++) {
         lua_getinfo(L, "Sl", &ar);
-        if (ar.currentline > 0 && strcmp(source_name(&ar), host_policy(L)->file[1]) == 0) {
+        if (ar.currentline > 0 && strcmp(get_source_name(&ar), host_policy(L)->file[1]) == 0) {
             return ar.currentline;
         }
     }
     return 0;
 }
 
-int run_blame(lua_State *L, const char *format, ...)
+int run_find_function_line(const struct policy *policy, int ref)
+{
+    lua_Debug ar;
+
+    if (lua_rawgeti(policy->L, LUA_REGISTRYINDEX, ref) != LUA_TFUNCTION) {
+        lua_pop(policy->L, 1);
+        return policy->table_line;
+    }
+    lua_getinfo(policy->L, ">S", &ar);
+    return strcmp(get_source_name(&ar), policy->file[1]) == 0 ? ar.linedefined : policy->table_line;
+}
+
+int policy_raise_lua_error(lua_State *L, const char *format, ...)
 {
     char where[HOST_FILE_MAX + 16], text[BATON_ERROR_TEXT_MAX];
     va_list args;
@@ -56,14 +69,15 @@ int run_blame(lua_State *L, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    run_where(L, true, where, sizeof where);
+    run_format_location(L, true, where, sizeof where);
     lua_pushfstring(L, "%s: %s", where, text);
     return lua_error(L);
 }
 
-/* Where a text begins with the name of one of the policy's files and a line ("x.lua:12:
- * …"), that file; `*rest` is what follows the name. Lua shortens long names to "...tail". */
-static const char *placed_in(const struct policy *policy, const char *text, const char **rest)
+/* Returns the policy's file that `text` names at its start ("x.lua:12: …"), or NULL, and points
+ * `*rest` behind the name. Lua shortens long file names to "...tail". */
+static const char *parse_file_name_of_lua_error(
+    const struct policy *policy, const char *text, const char **rest)
 {
     for (int i = 0; i < policy->n_files; i++) {
         const char *file = policy->file[i], *name = text;
@@ -86,7 +100,7 @@ static const char *placed_in(const struct policy *policy, const char *text, cons
     return NULL;
 }
 
-static void trace(lua_State *co, struct text_buffer *sentence)
+static void append_traceback(lua_State *co, struct text_buffer *sentence)
 {
     lua_Debug ar;
     int shown = 0, more = 0, level;
@@ -101,11 +115,11 @@ static void trace(lua_State *co, struct text_buffer *sentence)
             continue;
         }
         shown++;
-        text_append(sentence, "\n  %s:%d", source_name(&ar), ar.currentline);
+        text_append(sentence, "\n  %s:%d", get_source_name(&ar), ar.currentline);
         if (ar.name != NULL) {
             text_append(sentence, ": in %s '%s'", ar.namewhat, ar.name);
         } else if (*ar.what == 'L') {
-            text_append(sentence, ": in a function from line %d", ar.linedefined);
+            text_append(sentence, ": in the function defined at line %d", ar.linedefined);
         }
     }
     if (more > 0) {
@@ -114,8 +128,8 @@ static void trace(lua_State *co, struct text_buffer *sentence)
     }
 }
 
-/* What was thrown, with its place before it, without running any script. */
-static void say_thrown(
+/* Appends the error value of `co`, prefixed with its location. Runs no script. */
+static void append_error_value(
     const struct policy *policy, lua_State *co, const char *where, struct text_buffer *sentence)
 {
     const char *text, *file, *rest;
@@ -123,7 +137,7 @@ static void say_thrown(
     switch (lua_gettop(co) > 0 ? lua_type(co, -1) : LUA_TNONE) {
     case LUA_TSTRING:
         text = lua_tostring(co, -1);
-        file = placed_in(policy, text, &rest);
+        file = parse_file_name_of_lua_error(policy, text, &rest);
         if (file != NULL) {
             text_append(sentence, "%s%s", file, rest);
         } else if (where != NULL) {
@@ -145,9 +159,28 @@ static void say_thrown(
     }
 }
 
-/* The stack of a dead coroutine is still there, so its lines can be read without
- * allocating anything; the memory cap may be what it died of. */
-static void explain(struct policy *policy, lua_State *co, int status, struct run_failure *failure)
+/* Adds the likely cause to the Lua error in `text`. The last result is cached, because a faulty
+ * policy function or probe fails each time it runs. */
+static void add_likely_cause_to_error(
+    struct policy *policy, lua_State *co, char text[BATON_ERROR_TEXT_MAX])
+{
+    struct hint_context context = {
+        policy->text, policy->len,        policy->file[1], run_find_policy_line(co),
+        co,           policy->modules_ref};
+    uint64_t hash = text_hash(TEXT_HASH, text);
+
+    if (hash != policy->hint_hash) {
+        policy->hint_hash = hash;
+        text_copy(policy->hint, sizeof policy->hint, text);
+        hint_add_likely_cause_to_error(&context, policy->hint, sizeof policy->hint);
+    }
+    text_copy(text, BATON_ERROR_TEXT_MAX, policy->hint);
+}
+
+/* Fills in `failure` from the stack of the dead coroutine `co`. Allocates no Lua memory, because
+ * the error may be that the memory cap was reached. */
+static void describe_lua_failure(
+    struct policy *policy, lua_State *co, int status, struct run_failure *failure)
 {
     struct host_limits *limits = &policy->limits;
     struct text_buffer sentence = {.text = failure->text, .size = sizeof failure->text};
@@ -156,47 +189,50 @@ static void explain(struct policy *policy, lua_State *co, int status, struct run
     failure->text[0] = '\0';
     failure->deliberate = false;
     failure->code = BATON_INVALID;
-    run_where(co, true, where, sizeof where);
+    run_format_location(co, true, where, sizeof where);
     if (limits->broken) {
         failure->code = BATON_LIMIT;
         text_append(&sentence, "%s", limits->why);
     } else if (status == LUA_ERRMEM) {
         failure->code = BATON_LIMIT;
-        limits_say_cap(limits, cap, sizeof cap);
+        limits_format_memory_error(limits, cap, sizeof cap);
         text_append(&sentence, "%s: %s", where, cap);
         limits->broken = true;
         snprintf(limits->why, sizeof limits->why, "%s", failure->text);
-    } else if (policy->loading && setting_explain(co, &sentence)) {
+    } else if (policy->loading && setting_format_error(co, &sentence)) {
         return; /* The policy is not at fault, so a traceback would mislead. */
     } else {
-        failure->deliberate = sandbox_deliberate(co, 0);
+        failure->deliberate = sandbox_is_from_error_or_assert(co, 0);
         if (failure->deliberate && policy->current != NULL && lua_type(co, -1) == LUA_TSTRING) {
-            /* A task failed in the policy's own words; they are all there is to say. */
-            say_thrown(policy, co, NULL, &sentence);
+            /* The task failed with the policy's own message, which needs no traceback. */
+            append_error_value(policy, co, NULL, &sentence);
             return;
         }
-        say_thrown(policy, co, where, &sentence);
+        append_error_value(policy, co, where, &sentence);
     }
-    trace(co, &sentence);
+    append_traceback(co, &sentence);
+    if (!limits->broken) {
+        add_likely_cause_to_error(policy, co, failure->text);
+    }
 }
 
-enum run_end run_enter(
+enum run_end run_resume_coroutine(
     struct policy *policy, lua_State *co, int nargs, int *nresults, struct run_failure *failure)
 {
-    /* What a sample took stands for all. The first turn, which loads the policy, for itself. */
-    int weight = policy->loading                              ? 1
-                 : ++policy->limits.turns % HOST_METERED == 0 ? HOST_METERED
-                                                              : 0;
-    int64_t began_ns = weight > 0 ? world_meter_ns(policy->world) : 0;
+    /* Extrapolate CPU time from a sample of the resumes. Loading is always measured. */
+    int weight = policy->loading                                ? 1
+                 : ++policy->limits.resumes % HOST_SAMPLED == 0 ? HOST_SAMPLED
+                                                                : 0;
+    int64_t began_ns = weight > 0 ? world_cpu_time_ns(policy->world) : 0;
     int status;
 
     assert(policy->running == NULL);
     policy->running = co;
-    limits_pace(co);
+    limits_adjust_hook_interval(co);
     status = lua_resume(co, policy->L, nargs, nresults);
     policy->running = NULL;
     if (weight > 0) {
-        policy->limits.ran_ns += weight * (world_meter_ns(policy->world) - began_ns);
+        policy->limits.ran_ns += weight * (world_cpu_time_ns(policy->world) - began_ns);
     }
     if (status == LUA_OK && !policy->limits.broken) {
         return RUN_DONE;
@@ -204,7 +240,7 @@ enum run_end run_enter(
     if (status == LUA_YIELD && !policy->limits.broken) {
         return RUN_WAITS;
     }
-    explain(policy, co, status, failure);
+    describe_lua_failure(policy, co, status, failure);
     return RUN_FAILED;
 }
 
@@ -220,7 +256,7 @@ enum baton_err run_protected(
     lua_pushlightuserdata(L, arg);
     status = lua_pcall(L, 1, 0, 0);
     if (status == LUA_ERRMEM) {
-        limits_say_cap(&policy->limits, cap, sizeof cap);
+        limits_format_memory_error(&policy->limits, cap, sizeof cap);
         err = baton_fail(error, BATON_LIMIT, "%s:1: %s", policy->file[1], cap);
     } else if (status != LUA_OK) {
         err = baton_fail(

@@ -1,4 +1,4 @@
-/* Checks, columns of `baton cluster` and the steps of init and migrate: read, and run as tasks. */
+/* Reads a policy's checks, its columns for `baton cluster`, and the steps of init and migrate. */
 #include "engine/policy/host.h"
 
 #include "base/memory.h"
@@ -8,100 +8,91 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- Fields ------------------------------------------------------------------------------ */
-
-/* A text that stays; NULL: it is not there. */
-static const char *text_field(lua_State *L, int index, const char *key)
+/* Returns the string field `key`, valid as long as the policy, or NULL if the field is not set. */
+static const char *get_optional_string(lua_State *L, int index, const char *key)
 {
     int type = lua_getfield(L, index, key);
-    const char *text = table_anchor(L, -1);
+    const char *text = table_anchor_string(L, -1);
 
     if (type != LUA_TNIL && (type != LUA_TSTRING || text[0] == '\0')) {
-        table_fail(L, index, "%s wants a text, not %s", key, sandbox_tostring(L, -1));
+        table_raise_error(L, index, "%s must be a string, not %s", key, sandbox_tostring(L, -1));
     }
     lua_pop(L, 1);
     return text;
 }
 
-static void read_name(lua_State *L, int index, const char *what, char name[GROUP_NAME_MAX])
+static void read_check_or_step_name(
+    lua_State *L, int index, const char *what, char name[GROUP_NAME_MAX])
 {
-    const char *text = text_field(L, index, "name");
+    const char *text = get_optional_string(L, index, "name");
 
     if (text == NULL || strlen(text) >= GROUP_NAME_MAX) {
-        table_fail(L, index, "%s wants a name of 1 to %d bytes", what, GROUP_NAME_MAX - 1);
+        table_raise_error(
+            L, index, "%s must have a name of 1 to %d bytes", what, GROUP_NAME_MAX - 1);
     } else {
         snprintf(name, GROUP_NAME_MAX, "%s", text);
     }
 }
 
-static bool has(lua_State *L, int index, const char *key)
-{
-    int type = lua_getfield(L, index, key);
-
-    if (type != LUA_TNIL && type != LUA_TFUNCTION) {
-        table_fail(L, index, "%s wants a function, not a %s", key, lua_typename(L, type));
-    }
-    lua_pop(L, 1);
-    return type == LUA_TFUNCTION;
-}
-
-/* ---- One check, one step ------------------------------------------------------------------- */
-
-static void read_check(lua_State *L, int index, struct policy_check *check)
+static void read_readiness_check(lua_State *L, int index, struct policy_check *check)
 {
     static const char *const keys[] = {"name",    "title",          "run", "advice", "on",
                                        "timeout", "preflight_only", NULL};
     static const char *const on[] = {"group", "each", NULL};
-    const char *title = text_field(L, index, "title");
+    const char *title = get_optional_string(L, index, "title");
 
-    table_keys(L, index, "a check", keys);
-    read_name(L, index, "a check", check->name);
-    check->title = title != NULL ? title : text_field(L, index, "name");
-    check->advice = text_field(L, index, "advice");
-    check->on = (enum policy_on)table_word(L, index, "on", on, POLICY_ON_EACH);
-    check->timeout_ms = table_ms(L, index, "timeout", 30, 0.01);
-    check->preflight_only = table_bool(L, index, "preflight_only", false);
-    if (!has(L, index, "run")) {
-        table_fail(L, index, "check %s has no run", check->name);
+    table_check_keys(L, index, "a check", keys);
+    read_check_or_step_name(L, index, "a check", check->name);
+    check->title = title != NULL ? title : get_optional_string(L, index, "name");
+    check->advice = get_optional_string(L, index, "advice");
+    check->on = (enum policy_on)table_get_choice(L, index, "on", on, POLICY_ON_EACH);
+    check->timeout_ms = table_get_duration_ms(L, index, "timeout", 30, 0.01);
+    check->preflight_only = table_get_bool(L, index, "preflight_only", false);
+    if (!table_has_function(L, index, "run", "function")) {
+        table_raise_error(L, index, "check %s has no run function", check->name);
     }
 }
 
-static void read_step(lua_State *L, int index, struct policy_step *step)
+static void read_setup_step(lua_State *L, int index, struct policy_step *step)
 {
     static const char *const keys[] = {
-        "name",  "title",    "on",    "status",     "plan",     "run",      "undo",
-        "human", "deadline", "after", "undo_until", "unbroken", "question", NULL,
+        "name",     "title",        "on",       "status", "plan",       "run",
+        "undo",     "instructions", "deadline", "after",  "undo_until", "uninterruptible",
+        "question", NULL,
     };
     static const char *const on[] = {"group", "each", "primary", "standbys", NULL};
-    const char *title = text_field(L, index, "title");
+    const char *title = get_optional_string(L, index, "title");
 
-    table_keys(L, index, "a step", keys);
-    read_name(L, index, "a step", step->name);
-    step->title = title != NULL ? title : text_field(L, index, "name");
-    step->human = text_field(L, index, "human");
-    step->undo_until = text_field(L, index, "undo_until");
-    step->on = (enum policy_on)table_word(L, index, "on", on, POLICY_ON_GROUP);
-    step->deadline_ms = table_ms(L, index, "deadline", 60, 0.01);
-    step->unbroken = table_bool(L, index, "unbroken", false);
-    step->question = table_bool(L, index, "question", false);
-    step->has_status = has(L, index, "status");
-    step->has_plan = has(L, index, "plan");
-    step->has_run = has(L, index, "run");
-    step->has_undo = has(L, index, "undo");
-    if (step->human != NULL && (step->has_run || step->has_undo)) {
-        table_fail(L, index, "step %s: a step with human can't have run or undo", step->name);
-    } else if (step->human == NULL && !step->has_run) {
-        table_fail(L, index, "step %s has neither run nor human", step->name);
+    table_check_keys(L, index, "a step", keys);
+    read_check_or_step_name(L, index, "a step", step->name);
+    step->title = title != NULL ? title : get_optional_string(L, index, "name");
+    step->instructions = get_optional_string(L, index, "instructions");
+    step->undo_until = get_optional_string(L, index, "undo_until");
+    step->on = (enum policy_on)table_get_choice(L, index, "on", on, POLICY_ON_GROUP);
+    step->deadline_ms = table_get_duration_ms(L, index, "deadline", 60, 0.01);
+    step->uninterruptible = table_get_bool(L, index, "uninterruptible", false);
+    step->question = table_get_bool(L, index, "question", false);
+    step->has_status = table_has_function(L, index, "status", "function");
+    step->has_plan = table_has_function(L, index, "plan", "function");
+    step->has_run = table_has_function(L, index, "run", "function");
+    step->has_undo = table_has_function(L, index, "undo", "function");
+    if (step->instructions != NULL && (step->has_run || step->has_undo)) {
+        table_raise_error(
+            L, index,
+            "step %s: a manual step (one with instructions) can't have a run or undo function",
+            step->name);
+    } else if (step->instructions == NULL && !step->has_run) {
+        table_raise_error(
+            L, index, "step %s has neither a run function nor instructions", step->name);
     } else if (step->has_run && !step->has_plan) {
-        table_fail(
-            L, index, "step %s has no plan: a dry run could not say what would change", step->name);
+        table_raise_error(
+            L, index, "step %s has no plan function, which a dry run needs to show the changes",
+            step->name);
     }
 }
 
-/* ---- Lists --------------------------------------------------------------------------------- */
-
-/* The list on the top, of field `key`: how many, each of them an object of that kind. */
-static int check_list(
+/* Validates the list of `kind` objects on top of the stack (field `key`); returns its length. */
+static int validate_object_list(
     lua_State *L, int index, const char *key, const char *kind, int meta_ref, int max)
 {
     int at = lua_gettop(L), count;
@@ -109,19 +100,19 @@ static int check_list(
     if (lua_isnil(L, at)) {
         return 0;
     }
-    if (!lua_istable(L, at) || table_is(L, at, meta_ref)) {
-        table_fail(L, index, "%s wants a list { %s { … }, … }", key, kind);
+    if (!lua_istable(L, at) || table_has_metatable(L, at, meta_ref)) {
+        table_raise_error(L, index, "%s must be a list { %s { … }, … }", key, kind);
     }
     count = (int)lua_rawlen(L, at);
     if (count > max) {
-        table_fail(L, at, "%s has more than %d items", key, max);
+        table_raise_error(L, at, "%s has more than %d items", key, max);
     }
     for (lua_pushnil(L); lua_next(L, at); lua_pop(L, 1)) {
         if (!lua_isinteger(L, -2) || lua_tointeger(L, -2) < 1 || lua_tointeger(L, -2) > count) {
-            table_fail(L, at, "%s wants a list without keys or gaps", key);
+            table_raise_error(L, at, "%s must be a list without keys or gaps", key);
         }
-        if (!table_is(L, lua_gettop(L), meta_ref)) {
-            table_fail(
+        if (!table_has_metatable(L, lua_gettop(L), meta_ref)) {
+            table_raise_error(
                 L, at, "%s: item %d is a %s: make it with %s { … }", key, (int)lua_tointeger(L, -2),
                 luaL_typename(L, -1), kind);
         }
@@ -129,44 +120,28 @@ static int check_list(
     return count;
 }
 
-/* Pushes the list in field `key` of the table at `index`. */
-static int open_list(
-    lua_State *L, int index, const char *key, const char *kind, int meta_ref, int max)
-{
-    lua_getfield(L, index, key);
-    return check_list(L, index, key, kind, meta_ref, max);
-}
-
-static bool has_check(const struct host_checks *checks, const char *name)
-{
-    for (int i = 0; i < checks->count; i++) {
-        if (strcmp(checks->check[i].name, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The `count` checks of the list on the top, after those that are there. Pops it. */
-static void take_checks(
-    lua_State *L, const char *key, int count, struct host_checks *checks, bool generic)
+/* Pops the list of field `key` from the stack, and appends its readiness checks to `checks`. */
+static void append_checks(
+    lua_State *L, int index, const char *key, struct host_checks *checks, bool generic)
 {
     int at = lua_gettop(L);
+    int count = validate_object_list(
+        L, index, key, "check", host_policy(L)->check_meta_ref, POLICY_CHECKS_MAX);
 
     for (int i = 0; i < count; i++) {
         struct policy_check check = {.title = NULL};
 
         lua_rawgeti(L, at, i + 1);
-        read_check(L, lua_gettop(L), &check);
-        if (has_check(checks, check.name)) {
+        read_readiness_check(L, lua_gettop(L), &check);
+        if (names_find(NAMES_OF(checks->check, checks->count), check.name) >= 0) {
             if (!generic) {
-                table_fail(L, at + 1, "%s: two have the name %s", key, check.name);
+                table_raise_error(L, at + 1, "%s: two items have the name %s", key, check.name);
             }
             lua_pop(L, 1);
-            continue; /* the policy has its own */
+            continue; /* the policy's own check overrides the built-in one */
         }
         if (checks->count == POLICY_CHECKS_MAX) {
-            table_fail(L, at + 1, "%s has more than %d items", key, POLICY_CHECKS_MAX);
+            table_raise_error(L, at + 1, "%s has more than %d items", key, POLICY_CHECKS_MAX);
         }
         checks->check[checks->count] = check;
         checks->ref[checks->count] = luaL_ref(L, LUA_REGISTRYINDEX);
@@ -175,16 +150,8 @@ static void take_checks(
     lua_settop(L, at - 1);
 }
 
-static void read_checks(lua_State *L, int index, const char *key, struct host_checks *checks)
-{
-    int meta_ref = host_policy(L)->check_meta_ref;
-    int count = open_list(L, index, key, "check", meta_ref, POLICY_CHECKS_MAX);
-
-    take_checks(L, key, count, checks, false);
-}
-
-/* Those from `own` on come before those up to it. */
-static void put_first(struct host_checks *checks, int own)
+/* Moves the built-in preflight checks, which begin at index `own`, in front of the policy's. */
+static void move_builtin_checks_first(struct host_checks *checks, int own)
 {
     int moved;
 
@@ -201,78 +168,72 @@ static void put_first(struct host_checks *checks, int own)
     }
 }
 
-/* What every policy gets, before its own, but where it has a check of that name itself. */
-static void read_generic(lua_State *L, int index, struct host_checks *checks)
+/* Prepends the built-in preflight checks, except those that the policy overrides by name. */
+static void read_builtin_preflight_checks(lua_State *L, int index, struct host_checks *checks)
 {
     struct policy *policy = host_policy(L);
-    int count, own = checks->count;
+    int own = checks->count;
 
     policy->generic = true;
     lua_rawgeti(L, LUA_REGISTRYINDEX, policy->function_ref[HOST_GENERIC]);
     lua_pushvalue(L, index);
     lua_call(L, 1, 1);
     policy->generic = false;
-    count = check_list(L, index, "checks", "check", policy->check_meta_ref, POLICY_CHECKS_MAX);
-    take_checks(L, "checks", count, checks, true);
-    put_first(checks, own);
+    append_checks(L, index, "checks", checks, true);
+    move_builtin_checks_first(checks, own);
 }
 
-/* Where in the list the step is that it comes after. */
-static void read_after(
+/* Resolves a setup step's field `after` to the index of an earlier step. */
+static void resolve_step_dependency(
     lua_State *L, int index, const struct host_steps *before, struct policy_step *step)
 {
-    const char *name = text_field(L, index, "after");
+    const char *name = get_optional_string(L, index, "after");
 
-    step->after = name != NULL ? before->count - 1 : -1;
-    while (step->after >= 0 && strcmp(before->step[step->after].name, name) != 0) {
-        step->after--;
-    }
+    step->after = names_find(NAMES_OF(before->step, before->count), name);
     if (name != NULL && step->after < 0) {
-        table_fail(L, index, "step %s: there is no earlier step %s", step->name, name);
+        table_raise_error(L, index, "step %s: there is no earlier step %s", step->name, name);
     }
 }
 
-static void check_until(lua_State *L, int at, const struct host_steps *steps)
+static void validate_undo_until_fields(lua_State *L, int at, const struct host_steps *steps)
 {
     for (int i = 0; i < steps->count; i++) {
         const struct policy_step *step = &steps->step[i];
-        int later = i + 1;
+        int later = names_find(NAMES_OF(steps->step, steps->count), step->undo_until);
 
-        while (step->undo_until != NULL && later < steps->count &&
-               strcmp(steps->step[later].name, step->undo_until) != 0) {
-            later++;
-        }
-        if (step->undo_until != NULL && (later >= steps->count || !step->has_undo)) {
-            table_fail(
-                L, at, "step %s: undo_until = \"%s\" wants a later step of that name, and an undo",
+        if (step->undo_until != NULL && (later <= i || !step->has_undo)) {
+            table_raise_error(
+                L, at,
+                "step %s: undo_until = \"%s\" needs a later step of that name, and an undo "
+                "function",
                 step->name, step->undo_until);
         }
     }
 }
 
-static void read_steps(lua_State *L, int index, const char *key, struct host_steps *steps)
+static void read_setup_steps(lua_State *L, int index, const char *key, struct host_steps *steps)
 {
-    struct policy *policy = host_policy(L);
-    int count = open_list(L, index, key, "step", policy->step_meta_ref, POLICY_STEPS_MAX);
-    int at = lua_gettop(L);
+    int at = lua_gettop(L) + 1, count;
 
+    lua_getfield(L, index, key);
+    count = validate_object_list(
+        L, index, key, "step", host_policy(L)->step_meta_ref, POLICY_STEPS_MAX);
     for (int i = 0; i < count; i++) {
         lua_rawgeti(L, at, i + 1);
-        read_step(L, lua_gettop(L), &steps->step[i]);
-        read_after(L, lua_gettop(L), steps, &steps->step[i]);
-        for (int other = 0; other < i; other++) {
-            if (strcmp(steps->step[other].name, steps->step[i].name) == 0) {
-                table_fail(L, at + 1, "%s: two have the name %s", key, steps->step[i].name);
-            }
+        read_setup_step(L, lua_gettop(L), &steps->step[i]);
+        resolve_step_dependency(L, lua_gettop(L), steps, &steps->step[i]);
+        if (names_find(NAMES_OF(steps->step, i), steps->step[i].name) >= 0) {
+            table_raise_error(
+                L, at + 1, "%s: two items have the name %s", key, steps->step[i].name);
         }
         steps->ref[i] = luaL_ref(L, LUA_REGISTRYINDEX);
         steps->count = i + 1;
     }
-    check_until(L, at, steps);
+    validate_undo_until_fields(L, at, steps);
     lua_settop(L, at - 1);
 }
 
-static bool has_any(lua_State *L, int index)
+static bool has_setup_fields(lua_State *L, int index)
 {
     static const char *const keys[] = {"checks", "cluster", "init", "migrate", "clean"};
     bool any = false;
@@ -284,65 +245,53 @@ static bool has_any(lua_State *L, int index)
     return any;
 }
 
-void setup_read(lua_State *L, int index)
+void setup_read_checks_and_steps(lua_State *L, int index)
 {
     struct policy *policy = host_policy(L);
 
-    if (!policy->source->checks && !has_any(L, index)) {
+    if (!policy->source->checks && !has_setup_fields(L, index)) {
         return;
     }
-    policy->setup = memory_zeroed(1, sizeof *policy->setup);
-    read_checks(L, index, "checks", &policy->setup->checks);
+    policy->setup = memory_calloc(1, sizeof *policy->setup);
+    lua_getfield(L, index, "checks");
+    append_checks(L, index, "checks", &policy->setup->checks, false);
     if (policy->source->checks) {
-        read_generic(L, index, &policy->setup->checks);
+        read_builtin_preflight_checks(L, index, &policy->setup->checks);
     }
-    read_checks(L, index, "cluster", &policy->setup->columns);
-    read_steps(L, index, "init", &policy->setup->steps[POLICY_INIT]);
-    read_steps(L, index, "migrate", &policy->setup->steps[POLICY_MIGRATE]);
-    read_steps(L, index, "clean", &policy->setup->steps[POLICY_CLEAN]);
+    lua_getfield(L, index, "cluster");
+    append_checks(L, index, "cluster", &policy->setup->columns, false);
+    read_setup_steps(L, index, "init", &policy->setup->steps[POLICY_INIT]);
+    read_setup_steps(L, index, "migrate", &policy->setup->steps[POLICY_MIGRATE]);
+    read_setup_steps(L, index, "clean", &policy->setup->steps[POLICY_CLEAN]);
     lua_newtable(L);
     policy->setup->memos_ref = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 
-/* ---- What is there --------------------------------------------------------------------------- */
-
-const struct policy_check *policy_checks(const struct policy *policy, int *count)
+const struct policy_check *policy_readiness_checks(const struct policy *policy, int *count)
 {
     *count = policy->setup != NULL ? policy->setup->checks.count : 0;
     return policy->setup != NULL ? policy->setup->checks.check : NULL;
 }
 
-const struct policy_check *policy_columns(const struct policy *policy, int *count)
+const struct policy_check *policy_cluster_columns(const struct policy *policy, int *count)
 {
     *count = policy->setup != NULL ? policy->setup->columns.count : 0;
     return policy->setup != NULL ? policy->setup->columns.check : NULL;
 }
 
-const struct policy_step *policy_steps(
+const struct policy_step *policy_setup_steps(
     const struct policy *policy, enum policy_setup setup, int *count)
 {
     *count = policy->setup != NULL ? policy->setup->steps[setup].count : 0;
     return policy->setup != NULL ? policy->setup->steps[setup].step : NULL;
 }
 
-/* ---- Tasks ----------------------------------------------------------------------------------- */
-
-int setup_item(
-    const struct policy *policy, enum policy_entry entry, int index, enum host_function *function)
+int setup_get_check_or_step_lua_ref(const struct policy *policy, enum policy_entry entry, int index)
 {
-    static const enum host_function functions[] = {
-        [POLICY_CHECK] = HOST_CHECK,
-        [POLICY_COLUMN] = HOST_CHECK,
-        [POLICY_STEP_STATUS] = HOST_STEP_STATUS,
-        [POLICY_STEP_PLAN] = HOST_STEP_PLAN,
-        [POLICY_STEP_RUN] = HOST_STEP_RUN,
-        [POLICY_STEP_UNDO] = HOST_STEP_UNDO,
-    };
     const struct host_checks *checks;
     const struct host_steps *steps;
 
     assert(policy->setup != NULL);
-    *function = functions[entry];
     if (entry == POLICY_CHECK || entry == POLICY_COLUMN) {
         checks = entry == POLICY_CHECK ? &policy->setup->checks : &policy->setup->columns;
         assert(index >= 0 && index < checks->count);
@@ -353,13 +302,13 @@ int setup_item(
     return steps->ref[index % POLICY_STEPS_MAX];
 }
 
-struct memo { /* what policy_remember hands to Lua */
+struct memo { /* a setup step's undo data, passed to a protected call */
     int step_ref, node;
     const char *text;
 };
 
-/* memos[step][node] = text. [-0, +0] MAY_THROW */
-static int remember_step_text(lua_State *L)
+/* Stores a setup step's undo data for one node in a Lua table. [-0, +0] MAY_THROW */
+static int store_step_undo_data(lua_State *L)
 {
     const struct memo *memo = lua_touserdata(L, 1);
 
@@ -378,21 +327,18 @@ static int remember_step_text(lua_State *L)
     return 0;
 }
 
-enum baton_err policy_remember(
+enum baton_err policy_set_step_undo_data(
     struct policy *policy, int step_index, int node, const char *memo, struct baton_error *error)
 {
-    enum host_function function;
     struct memo what = {.node = node, .text = memo};
 
-    what.step_ref = setup_item(policy, POLICY_STEP_UNDO, step_index, &function);
-    return run_protected(policy, remember_step_text, &what, error);
+    what.step_ref = setup_get_check_or_step_lua_ref(policy, POLICY_STEP_UNDO, step_index);
+    return run_protected(policy, store_step_undo_data, &what, error);
 }
 
-/* core.memo(step, node or nil): what its run said there; without a node what it said for none,
- * which is kept for the first one. */
-static int memo(lua_State *L)
+int setup_push_step_undo_data(lua_State *L)
 {
-    int node = lua_isnoneornil(L, 2) ? 0 : view_node(L, 2);
+    int node = lua_isnoneornil(L, 2) ? 0 : view_get_node_index(L, 2);
 
     lua_settop(L, 2);
     lua_rawgeti(L, LUA_REGISTRYINDEX, host_policy(L)->setup->memos_ref);
@@ -401,11 +347,4 @@ static int memo(lua_State *L)
         lua_rawgeti(L, -1, node + 1);
     }
     return 1;
-}
-
-void setup_register(lua_State *L)
-{
-    static const luaL_Reg functions[] = {{"memo", memo}, {NULL, NULL}};
-
-    luaL_setfuncs(L, functions, 0);
 }

@@ -9,16 +9,16 @@
 #include <string.h>
 #include <utlist.h>
 
-#define TURN_MS 5 /* of the daemon's time at once, where there is more to do */
+#define TIME_SLICE_MS 5 /* time slice for ready tasks, after which the event loop runs again */
 
-/* ---- The turn: resume what is ready until nothing is ---------------------------------- */
+/* ---- Resuming the ready tasks --------------------------------------------------------- */
 
-static void branch_ended(struct policy_task *task)
+static void mark_task_ended(struct policy_task *task)
 {
     struct policy_task *parent = task->parent;
 
     task->ended = true;
-    task_quiet(task);
+    task_cancel_requests_and_children(task);
     if (parent == NULL) {
         return;
     }
@@ -26,21 +26,21 @@ static void branch_ended(struct policy_task *task)
     if (task->failed) {
         struct policy_task *other;
 
-        /* The first that fails ends the others. */
+        /* The first child task that fails cancels its siblings. */
         for (other = parent->children; other != NULL; other = other->next) {
             if (!other->ended) {
                 other->ended = true;
                 parent->waits_for--;
-                task_quiet(other);
+                task_cancel_requests_and_children(other);
             }
         }
     }
     if (parent->waits_for == 0) {
-        task_ready(parent);
+        task_mark_ready(parent);
     }
 }
 
-static void resume(struct policy_task *task)
+static void resume_task(struct policy_task *task)
 {
     struct policy *policy = task->policy;
     struct run_failure failure = {.code = BATON_OK};
@@ -50,15 +50,15 @@ static void resume(struct policy_task *task)
 
     task->started = true;
     task->deliberate = false;
-    policy->memo_age += !task->pure;
+    policy->memo_generation += !task->pure;
     policy->current = task;
-    end = run_enter(policy, task->co, nargs, &task->nresults, &failure);
+    end = run_resume_coroutine(policy, task->co, nargs, &task->nresults, &failure);
     policy->current = NULL;
     if (end == RUN_WAITS) {
         assert(task->request != 0 || task->waits_for > 0);
         for (child = task->children; child != NULL; child = child->next) {
             if (!child->started) {
-                task_ready(child);
+                task_mark_ready(child);
             }
         }
         return;
@@ -67,14 +67,14 @@ static void resume(struct policy_task *task)
         task->failed = true;
         task->deliberate = failure.deliberate;
         snprintf(task->text, sizeof task->text, "%s", failure.text);
-        if (policy->limits.broken) { /* the whole task ends of it: keep the traceback */
+        if (policy->limits.broken) { /* the root task fails too, and needs the traceback */
             snprintf(policy->limits.why, sizeof policy->limits.why, "%s", failure.text);
         }
     }
-    branch_ended(task);
+    mark_task_ended(task);
 }
 
-struct policy_task *task_root(struct policy_task *task)
+struct policy_task *task_find_root(struct policy_task *task)
 {
     while (task->parent != NULL) {
         task = task->parent;
@@ -82,75 +82,76 @@ struct policy_task *task_root(struct policy_task *task)
     return task;
 }
 
-static struct policy_task *ready_of(const struct policy_task *root)
+static struct policy_task *find_ready_task(const struct policy_task *root)
 {
     struct policy_task *task = root->policy->ready;
 
-    while (task != NULL && task_root(task) != root) {
+    while (task != NULL && task_find_root(task) != root) {
         task = task->ready_next;
     }
     return task;
 }
 
-static void on_rested(void *arg, uint64_t request, const struct world_result *result);
+static void on_task_pause_expired(void *arg, uint64_t request, const struct world_result *result);
 
-/* All that is ready waits until then. */
-static void rest(struct policy *policy, int64_t until_ms)
+/* Pauses all ready tasks until `until_ms`, unless they are paused already. */
+static void pause_ready_tasks(struct policy *policy, int64_t until_ms)
 {
     struct world_request request = {.kind = WORLD_SLEEP, .group = policy->site->group};
 
-    if (policy->rest == 0) {
+    if (policy->resume_timer == 0) {
         request.timeout_ms = until_ms - world_now_ms(policy->world);
-        policy->rest = world_start(policy->world, &request, on_rested, policy);
+        policy->resume_timer =
+            world_start_io_request(policy->world, &request, on_task_pause_expired, policy);
     }
 }
 
-void task_rest(struct policy *policy, const char *why)
+void task_pause_all_if_over_cpu_limit(struct policy *policy, const char *why)
 {
-    int64_t until_ms = limits_rest_until_ms(policy);
+    int64_t until_ms = limits_backoff_until_ms(policy);
 
     if (until_ms > world_now_ms(policy->world)) {
-        policy->silent_until_ms = until_ms;
-        snprintf(policy->silent_why, sizeof policy->silent_why, "%s", why);
-        rest(policy, until_ms);
+        policy->backoff_until_ms = until_ms;
+        snprintf(policy->backoff_why, sizeof policy->backoff_why, "%s", why);
+        pause_ready_tasks(policy, until_ms);
     }
 }
 
-/* Ends with the root ended, or with everything waiting. Returns the root. What a task was answered
- * is there only now: that one goes on also while the others rest. */
-static struct policy_task *turn(struct policy_task *task)
+/* Resumes the ready tasks under the root of `task` until the root ends or all wait, and returns the
+ * root. A task with a request result runs even during a pause, as the result is short-lived. */
+static struct policy_task *run_ready_tasks(struct policy_task *task)
 {
-    struct policy_task *root = task_root(task);
+    struct policy_task *root = task_find_root(task);
     struct policy *policy = task->policy;
-    struct policy_task *next = task->result != NULL ? task
-                               : policy->rest == 0  ? ready_of(root)
-                                                    : NULL;
+    struct policy_task *next = task->result != NULL        ? task
+                               : policy->resume_timer == 0 ? find_ready_task(root)
+                                                           : NULL;
     int64_t began_ms = world_now_ms(policy->world);
 
     while (next != NULL) {
-        task_unready(next);
-        resume(next);
-        /* Branches may each start a program: others want a turn, too. */
-        if (policy->ready != NULL && world_now_ms(policy->world) - began_ms >= TURN_MS) {
-            rest(policy, began_ms);
+        task_clear_ready(next);
+        resume_task(next);
+        /* Each child task may start a program, so yield to the event loop after a time slice. */
+        if (policy->ready != NULL && world_now_ms(policy->world) - began_ms >= TIME_SLICE_MS) {
+            pause_ready_tasks(policy, began_ms);
         }
-        next = policy->rest == 0 && !policy->limits.broken ? ready_of(root) : NULL;
+        next = policy->resume_timer == 0 && !policy->limits.broken ? find_ready_task(root) : NULL;
     }
     if (policy->limits.broken) {
-        task_rest(policy, policy->limits.why);
+        task_pause_all_if_over_cpu_limit(policy, policy->limits.why);
     }
     if (policy->limits.broken && !root->ended) {
         root->failed = true;
         root->deliberate = false;
         snprintf(root->text, sizeof root->text, "%s", policy->limits.why);
-        branch_ended(root);
+        mark_task_ended(root);
     }
     return root;
 }
 
-/* ---- Ends ------------------------------------------------------------------------------ */
+/* ---- Finishing tasks ------------------------------------------------------------------- */
 
-static bool is_action(enum policy_entry entry)
+static bool does_task_kind_change_servers(enum policy_entry entry)
 {
     switch (entry) {
     case POLICY_FENCE:
@@ -160,44 +161,32 @@ static bool is_action(enum policy_entry entry)
     case POLICY_RESOURCE_KILL:
     case POLICY_SYNC:
     case POLICY_ARM:
-        return true;
-    case POLICY_PROBE:
-    case POLICY_STATUS:
-    case POLICY_FENCE_STATUS:
-    case POLICY_CHECK:
-    case POLICY_COLUMN:
-    case POLICY_STEP_STATUS:
-    case POLICY_STEP_PLAN:
-        break;
     case POLICY_STEP_RUN:
     case POLICY_STEP_UNDO:
         return true;
+    default:
+        return false;
     }
-    return false;
 }
 
-/* A copy: the task is gone before it is told. */
-static const char *copy_of(const char *text)
+/* Turns "stopped" into unknown if a status check only tested ports. A service in recovery may
+ * answer on no port for minutes while it writes to its data. */
+static bool downgrade_port_only_stop_to_unknown(
+    struct policy_task *root, struct policy_result *result)
 {
-    size_t size = strlen(text) + 1;
-
-    return memcpy(memory_zeroed(1, size), text, size);
-}
-
-/* A service that recovers for minutes answers on no port, and works on its data. */
-static bool doubt_ports(struct policy_task *root, struct policy_result *result)
-{
-    if (root->entry == POLICY_STATUS && result->outcome == GROUP_FAIL && root->asked_ports &&
-        !root->asked_more) {
+    if (root->entry == POLICY_STATUS && result->outcome == GROUP_FAIL && root->probed_ports &&
+        !root->made_other_request) {
         root->policy->only_ports = true;
         result->outcome = GROUP_UNKNOWN;
-        snprintf(root->text, sizeof root->text, "a silent port proves nothing");
+        snprintf(
+            root->text, sizeof root->text,
+            "a port that does not answer is no proof that the service has stopped");
         return true;
     }
     return false;
 }
 
-static void read_results(
+static void read_task_results(
     struct policy_task *root, struct policy_result *result, struct group_status *status)
 {
     lua_State *co = root->co;
@@ -209,7 +198,7 @@ static void read_results(
     } else {
         result->outcome = GROUP_UNKNOWN;
     }
-    if (doubt_ports(root, result)) {
+    if (downgrade_port_only_stop_to_unknown(root, result)) {
         return;
     }
     if (root->text[0] == '\0' && root->nresults > 1 && lua_type(co, first + 1) == LUA_TSTRING) {
@@ -218,7 +207,10 @@ static void read_results(
     if (root->nresults > 2 && lua_type(co, first + 2) == LUA_TNUMBER) {
         result->value = lua_tonumber(co, first + 2);
     } else if (root->nresults > 2 && lua_type(co, first + 2) == LUA_TSTRING) {
-        result->more = copy_of(lua_tostring(co, first + 2));
+        char *more = NULL; /* a copy, because the task is freed before its callback runs */
+
+        memory_replace_string(&more, lua_tostring(co, first + 2));
+        result->more = more;
     }
     if (root->entry == POLICY_STATUS && root->nresults > 3 &&
         resources_read_status(co, first + 3, status)) {
@@ -229,12 +221,13 @@ static void read_results(
 
         snprintf(
             root->text, sizeof root->text, "%s",
-            is_action(root->entry) && result->outcome == GROUP_OK ? "done"
-                                                                  : words[result->outcome]);
+            does_task_kind_change_servers(root->entry) && result->outcome == GROUP_OK
+                ? "done"
+                : words[result->outcome]);
     }
 }
 
-/* Report and let go. Nothing of the policy may be touched after it: `done` may free it. */
+/* Frees a root task and calls its callback. The callback may free the policy. */
 static void task_finish(struct policy_task *root)
 {
     struct policy *policy = root->policy;
@@ -247,48 +240,48 @@ static void task_finish(struct policy_task *root)
     if (root->shadowed) {
         result.shadowed = true;
     } else if (root->failed || root->timed_out) {
-        result.outcome = is_action(root->entry) ? GROUP_FAIL : GROUP_UNKNOWN;
+        result.outcome = does_task_kind_change_servers(root->entry) ? GROUP_FAIL : GROUP_UNKNOWN;
         result.broken = root->failed && !root->deliberate;
     } else {
-        read_results(root, &result, &status);
+        read_task_results(root, &result, &status);
     }
     result.latency_us = (world_now_ms(policy->world) - root->began_ms) * 1000;
     memcpy(text, root->text, strlen(root->text) + 1);
-    text_plain(text, "\n"); /* it may be made of what a server said */
+    text_replace_controls(text, "\n"); /* the text may contain output from a server */
     result.detail = text;
     task_free(root);
     done(arg, &result);
     memory_free((void *)result.more);
 }
 
-/* One root after the other, with a turn for others in between. */
-static void on_rested(void *arg, uint64_t request, const struct world_result *result)
+/* Resumes one root task after a pause. The event loop runs before the next one is resumed. */
+static void on_task_pause_expired(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy *policy = arg;
     struct policy_task *next = policy->ready, *root;
 
     (void)request;
     (void)result;
-    policy->rest = 0;
+    policy->resume_timer = 0;
     if (next == NULL) {
         return;
     }
-    /* A verdict took too long just now. */
-    if (world_now_ms(policy->world) < policy->silent_until_ms) {
-        rest(policy, policy->silent_until_ms);
+    /* A guard or health function may have exceeded a CPU limit while the tasks were paused. */
+    if (world_now_ms(policy->world) < policy->backoff_until_ms) {
+        pause_ready_tasks(policy, policy->backoff_until_ms);
         return;
     }
-    limits_refill(policy);
-    root = turn(next);
+    limits_reset_budget(policy);
+    root = run_ready_tasks(next);
     if (policy->ready != NULL) {
-        rest(policy, world_now_ms(policy->world));
+        pause_ready_tasks(policy, world_now_ms(policy->world));
     }
     if (root->ended) {
         task_finish(root);
     }
 }
 
-static void on_deferred(void *arg, uint64_t request, const struct world_result *result)
+static void on_task_finish_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy_task *root = arg;
 
@@ -299,8 +292,8 @@ static void on_deferred(void *arg, uint64_t request, const struct world_result *
     }
 }
 
-/* The deadline of a root or of a branch of deadline() has passed. */
-static void on_task_timer(void *arg, uint64_t request, const struct world_result *result)
+/* Ends a top-level task, or a child task of deadline(), whose timeout has expired. */
+static void on_task_timeout(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy_task *task = arg, *root;
     char note[GROUP_TEXT_MAX];
@@ -315,25 +308,25 @@ static void on_task_timer(void *arg, uint64_t request, const struct world_result
     snprintf(
         task->text, sizeof task->text, "timed out after %.10g s%s%s", (double)task->span_ms / 1000,
         note[0] != '\0' ? ": " : "", note);
-    limits_refill(task->policy);
-    branch_ended(task);
-    root = turn(task);
+    limits_reset_budget(task->policy);
+    mark_task_ended(task);
+    root = run_ready_tasks(task);
     if (root->ended) {
         task_finish(root);
     }
 }
 
-/* What would have been done was not: no script may make anything of that. All of the task
- * ends here, other branches too. */
-static void end_shadowed(struct policy_task *root, const char *detail)
+/* Ends a root task and all its branches after shadow mode suppressed a request, so that no script
+ * acts on a result that is not real. */
+static void finish_task_in_shadow_mode(struct policy_task *root, const char *detail)
 {
     root->shadowed = true;
     snprintf(root->text, sizeof root->text, "%s", detail);
-    branch_ended(root);
+    mark_task_ended(root);
     task_finish(root);
 }
 
-static void on_request(void *arg, uint64_t request, const struct world_result *result)
+static void on_task_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct policy_task *task = arg, *root;
 
@@ -342,41 +335,41 @@ static void on_request(void *arg, uint64_t request, const struct world_result *r
     }
     task->request = 0;
     if (result->shadowed) {
-        end_shadowed(task_root(task), result->detail);
+        finish_task_in_shadow_mode(task_find_root(task), result->detail);
         return;
     }
-    if (task->asks_node && result->outcome != WORLD_UNKNOWN) {
-        task->policy->heard_ms[task_root(task)->node] = world_now_ms(task->policy->world);
+    if (task->runs_on_node && result->outcome != WORLD_UNKNOWN) {
+        task->policy->last_reply_ms[task_find_root(task)->node] = world_now_ms(task->policy->world);
     }
     task->result = result;
-    limits_refill(task->policy);
-    task_ready(task);
-    root = turn(task);
+    limits_reset_budget(task->policy);
+    task_mark_ready(task);
+    root = run_ready_tasks(task);
     if (root->ended) {
         task_finish(root);
     }
 }
 
-static void start_timer(struct policy_task *task, int64_t span_ms, world_done_fn *done)
+static void start_task_timer(struct policy_task *task, int64_t span_ms, world_done_fn *done)
 {
     struct policy *policy = task->policy;
     struct world_request request = {.kind = WORLD_SLEEP, .timeout_ms = span_ms};
 
     request.group = policy->site->group;
-    task->timer = world_start(policy->world, &request, done, task);
+    task->timer = world_start_io_request(policy->world, &request, done, task);
 }
 
-/* ---- For the primitives in wait.c -------------------------------------------------------- */
+/* ---- Helpers for the Lua functions in wait.c --------------------------------------------- */
 
-struct policy_task *task_branch(lua_State *L, struct policy_task *parent, int nargs)
+struct policy_task *task_create_child(lua_State *L, struct policy_task *parent, int nargs)
 {
     struct policy *policy = parent->policy;
     struct policy_task *task;
 
-    limits_charge(L, HOST_TASK_COST);
-    task = task_find(L, policy, nargs + 2);
+    limits_charge_instructions(L, HOST_TASK_COST);
+    task = task_find_free_slot(L, policy, nargs + 2);
     lua_xmove(L, task->co, nargs + 1);
-    task_take(policy, task);
+    task_claim_slot(policy, task);
     task->nargs = nargs;
     task->parent = parent;
     task->node = parent->node;
@@ -387,51 +380,50 @@ struct policy_task *task_branch(lua_State *L, struct policy_task *parent, int na
     return task;
 }
 
-void task_limit(struct policy_task *task, int64_t span_ms)
+void task_set_timeout(struct policy_task *task, int64_t span_ms)
 {
     task->span_ms = span_ms;
-    start_timer(task, span_ms, on_task_timer);
+    start_task_timer(task, span_ms, on_task_timeout);
 }
 
-void task_ask(struct policy_task *task, struct world_request *request)
+void task_start_request(struct policy_task *task, struct world_request *request)
 {
-    struct policy_task *root = task_root(task);
+    struct policy_task *root = task_find_root(task);
     enum policy_entry entry = root->entry;
     bool port = request->kind == WORLD_TCP || request->kind == WORLD_MAIL ||
                 request->kind == WORLD_PING || request->kind == WORLD_SSH;
 
     assert(task->request == 0);
-    root->asked_ports = root->asked_ports || port;
-    root->asked_more = root->asked_more || (!port && request->kind != WORLD_SLEEP);
-    task->asks_node =
+    root->probed_ports = root->probed_ports || port;
+    root->made_other_request = root->made_other_request || (!port && request->kind != WORLD_SLEEP);
+    task->runs_on_node =
         request->kind == WORLD_EXEC && request->u.exec.node != NULL &&
-        strcmp(request->u.exec.node, group_node_name(task->policy->group, task_root(task)->node)) ==
-            0;
-    request->acts = is_action(entry); /* a shadow world lets only looks through */
+        strcmp(request->u.exec.node, group_node_name(task->policy->group, root->node)) == 0;
+    request->acts = does_task_kind_change_servers(entry); /* shadow mode suppresses changes */
     request->starts = entry == POLICY_RESOURCE_START || entry == POLICY_REMEDIATION;
-    request->order = root->ordered ? root->began_ms : 0;
-    task->request = world_start(task->policy->world, request, on_request, task);
+    request->operation_ms = root->is_operation ? root->began_ms : 0;
+    task->request =
+        world_start_io_request(task->policy->world, request, on_task_request_done, task);
 }
 
-/* ---- The calls -------------------------------------------------------------------------- */
+/* ---- Starting and cancelling root tasks --------------------------------------------------- */
 
-struct start { /* what a new root calls */
-    struct policy *policy;
-    enum host_function function;
-    int item_ref, node; /* item_ref is LUA_NOREF for the entries of resources */
+struct start { /* arguments and result of create_root_task */
+    enum policy_entry entry;
+    int item_ref, node; /* item_ref: the probe, action or step; LUA_NOREF for resources */
     int index;
     int64_t span_ms;
     struct policy_task *task;
 };
 
-/* [-0, +0] MAY_THROW */
-static int make_root(lua_State *L)
+/* Allocates a root task, and pushes its function and arguments. [-0, +0] MAY_THROW */
+static int create_root_task(lua_State *L)
 {
     struct start *start = lua_touserdata(L, 1);
-    struct policy *policy = start->policy;
-    struct policy_task *task = task_find(L, policy, 4);
+    struct policy *policy = host_policy(L);
+    struct policy_task *task = task_find_free_slot(L, policy, 4);
 
-    lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->function_ref[start->function]);
+    lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->function_ref[start->entry]);
     if (start->item_ref == LUA_NOREF) {
         lua_pushinteger(task->co, start->index + 1);
         lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
@@ -441,108 +433,86 @@ static int make_root(lua_State *L)
         lua_rawgeti(task->co, LUA_REGISTRYINDEX, policy->node_ref[start->node]);
         lua_pushnil(task->co);
     }
-    task_take(policy, task);
+    task_claim_slot(policy, task);
     start->task = task;
     start->task->nargs = 3;
     return 0;
 }
 
-static int entry_item(
-    const struct policy *policy, enum policy_entry entry, int index, enum host_function *function)
+static int get_probe_action_or_step_ref(
+    const struct policy *policy, enum policy_entry entry, int index)
 {
     switch (entry) {
     case POLICY_PROBE:
-        *function = HOST_PROBE;
         assert(index >= 0 && index < policy->table.rules.n_probes);
         return policy->probe_ref[index];
-    case POLICY_STATUS:
-        *function = HOST_RESOURCE_STATUS;
-        return LUA_NOREF;
     case POLICY_RESOURCE_START:
     case POLICY_RESOURCE_STOP:
     case POLICY_RESOURCE_KILL:
-        *function = entry == POLICY_RESOURCE_START  ? HOST_RESOURCE_START
-                    : entry == POLICY_RESOURCE_STOP ? HOST_RESOURCE_STOP
-                                                    : HOST_RESOURCE_KILL;
         assert(index >= 0 && index < policy->table.rules.n_resources);
         return LUA_NOREF;
+    case POLICY_STATUS:
     case POLICY_SYNC:
     case POLICY_ARM:
-        *function = entry == POLICY_SYNC ? HOST_SYNC : HOST_ARM;
         return LUA_NOREF;
     case POLICY_REMEDIATION:
-        *function = HOST_ACT;
         assert(index >= 0 && index < policy->table.rules.n_remediations);
         return policy->remediation_run_ref[index];
     case POLICY_FENCE:
     case POLICY_FENCE_STATUS:
-        break;
-    default: /* set-up: setup.c */
-        return setup_item(policy, entry, index, function);
-    }
-    *function = entry == POLICY_FENCE ? HOST_ACT : HOST_STATUS;
-    assert(index >= 0 && index < policy->table.rules.n_fences);
-    return policy->fence_ref[index];
-}
-
-static bool is_pure(const struct policy *policy, enum policy_entry entry, int index)
-{
-    switch (entry) {
-    case POLICY_PROBE:
-        return policy->pure_probes >> index & 1;
-    case POLICY_STATUS:
-        return true;
-    default:
-        return false;
+        assert(index >= 0 && index < policy->table.rules.n_fences);
+        return policy->fence_ref[index];
+    default: /* readiness checks, `baton cluster` columns and setup steps */
+        return setup_get_check_or_step_lua_ref(policy, entry, index);
     }
 }
 
-struct policy_task *policy_run(
+struct policy_task *policy_start_task(
     struct policy *policy, enum policy_entry entry, int index, int node, int64_t deadline_ms,
     policy_done_fn *done, void *arg, struct baton_error *error)
 {
-    struct start start = {.policy = policy, .node = node, .index = index};
+    struct start start = {.entry = entry, .node = node, .index = index};
     struct policy_task *task;
     int64_t now_ms = world_now_ms(policy->world);
 
     assert(policy->group != NULL);
     assert(node >= 0 && node < policy->site->n_nodes);
     start.span_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
-    start.item_ref = entry_item(policy, entry, index, &start.function);
+    start.item_ref = get_probe_action_or_step_ref(policy, entry, index);
     if (policy->n_tasks == POLICY_TASKS_MAX) {
         baton_fail(
-            error, BATON_LIMIT, "%s: more than %d tasks and branches at once", policy->file[1],
-            POLICY_TASKS_MAX);
+            error, BATON_LIMIT, "%s: the policy runs more than %d Lua coroutines at once",
+            policy->file[1], POLICY_TASKS_MAX);
         return NULL;
     }
-    limits_refill(policy);
-    if (run_protected(policy, make_root, &start, error) != BATON_OK) {
+    limits_reset_budget(policy);
+    if (run_protected(policy, create_root_task, &start, error) != BATON_OK) {
         return NULL;
     }
     task = start.task;
     task->entry = entry;
-    task->pure = is_pure(policy, entry, index);
+    task->pure =
+        entry == POLICY_STATUS || (entry == POLICY_PROBE && (policy->pure_probes >> index & 1));
     task->node = node;
     task->done = done;
     task->arg = arg;
     task->began_ms = now_ms;
-    task->ordered = is_action(entry) && entry < POLICY_CHECK;
-    task->span_ms = start.span_ms;
-    start_timer(task, task->span_ms, on_task_timer);
-    task_ready(task);
-    turn(task);
+    task->is_operation = does_task_kind_change_servers(entry) && entry < POLICY_CHECK;
+    task_set_timeout(task, start.span_ms);
+    task_mark_ready(task);
+    run_ready_tasks(task);
     if (task->ended) {
-        start_timer(task, 0, on_deferred);
+        start_task_timer(task, 0, on_task_finish_timer);
     }
     return task;
 }
 
-int64_t policy_heard_ms(const struct policy *policy, int node)
+int64_t policy_last_node_reply_ms(const struct policy *policy, int node)
 {
-    return policy->heard_ms[node];
+    return policy->last_reply_ms[node];
 }
 
-void policy_cancel(struct policy_task *task)
+void policy_cancel_task(struct policy_task *task)
 {
     assert(task->used);
     assert(task->parent == NULL);

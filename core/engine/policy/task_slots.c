@@ -1,4 +1,4 @@
-/* Where tasks live: a slot each, with a coroutine that the next one takes over. */
+/* Allocates Lua tasks from a fixed array, and reuses their coroutines. */
 #include "engine/policy/host.h"
 
 #include <assert.h>
@@ -6,7 +6,7 @@
 #include <string.h>
 #include <utlist.h>
 
-struct policy_task *task_find(lua_State *L, struct policy *policy, int room)
+struct policy_task *task_find_free_slot(lua_State *L, struct policy *policy, int room)
 {
     struct policy_task *task;
     int slot = 0;
@@ -31,16 +31,16 @@ struct policy_task *task_find(lua_State *L, struct policy *policy, int room)
         lua_setiuservalue(L, -2, 1);
         lua_pop(L, 1);
     } else {
-        limits_watch(task->co); /* counts from the start again */
+        limits_install_hook(task->co); /* restart the hook's instruction count */
     }
     lua_pop(L, 1);
     if (!lua_checkstack(task->co, room)) {
-        luaL_error(L, "not enough memory for a task");
+        luaL_error(L, "not enough memory for a Lua coroutine");
     }
     return task;
 }
 
-void task_take(struct policy *policy, struct policy_task *task)
+void task_claim_slot(struct policy *policy, struct policy_task *task)
 {
     assert(!task->used);
     task->policy = policy;
@@ -48,7 +48,7 @@ void task_take(struct policy *policy, struct policy_task *task)
     policy->n_tasks++;
 }
 
-void task_ready(struct policy_task *task)
+void task_mark_ready(struct policy_task *task)
 {
     if (!task->ready) {
         task->ready = true;
@@ -56,7 +56,7 @@ void task_ready(struct policy_task *task)
     }
 }
 
-void task_unready(struct policy_task *task)
+void task_clear_ready(struct policy_task *task)
 {
     if (task->ready) {
         task->ready = false;
@@ -64,7 +64,7 @@ void task_unready(struct policy_task *task)
     }
 }
 
-void task_quiet(struct policy_task *task)
+void task_cancel_requests_and_children(struct policy_task *task)
 {
     struct policy *policy = task->policy;
 
@@ -72,14 +72,14 @@ void task_quiet(struct policy_task *task)
         task_free(task->children);
     }
     if (task->request != 0) {
-        world_cancel(policy->world, task->request);
+        world_cancel_io_request(policy->world, task->request);
         task->request = 0;
     }
     if (task->timer != 0) {
-        world_cancel(policy->world, task->timer);
+        world_cancel_io_request(policy->world, task->timer);
         task->timer = 0;
     }
-    task_unready(task);
+    task_clear_ready(task);
 }
 
 void task_free(struct policy_task *task)
@@ -87,13 +87,13 @@ void task_free(struct policy_task *task)
     struct policy *policy = task->policy;
     lua_State *L = policy->running != NULL ? policy->running : policy->L;
 
-    task_quiet(task);
+    task_cancel_requests_and_children(task);
     if (task->parent != NULL) {
         DL_DELETE(task->parent->children, task);
     }
     if (lua_status(task->co) == LUA_OK) {
         lua_settop(task->co, 0);
-    } else { /* it waits, or died: it is of no use to the next one */
+    } else { /* a suspended or failed coroutine can't be reused */
         lua_rawgeti(L, LUA_REGISTRYINDEX, policy->tasks_ref);
         lua_rawgeti(L, -1, task->slot + 1);
         lua_pushnil(L);

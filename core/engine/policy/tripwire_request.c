@@ -1,72 +1,78 @@
-/* What tells at once that the service has ended that a probe asks: the process of its pid file,
- * where the node is the machine that asks; else a connection that is held open. */
+/* Builds tripwires: requests that fail as soon as a probed service exits. A tripwire watches the
+ * process in a pid file if the node is the local machine, and otherwise holds a connection open. */
 #include "engine/policy/host.h"
 
 #include <lauxlib.h>
 #include <string.h>
 
-void tripwire_request_read(lua_State *L, int index, struct policy_probe *into)
+void tripwire_read_probe_setting(lua_State *L, int index, struct policy_probe *into)
 {
     int type = lua_getfield(L, index, "tripwire");
 
     if (type == LUA_TSTRING) {
-        into->pid_file = table_anchor(L, -1);
+        into->pid_file = table_anchor_string(L, -1);
         if (into->pid_file[0] != '/') {
-            table_fail(
-                L, index, "tripwire wants true or the path of a pid file, not \"%s\"",
+            table_raise_error(
+                L, index,
+                "the probe option tripwire must be true or the absolute path of a pid file, not "
+                "\"%s\"",
                 into->pid_file);
         }
     } else if (type != LUA_TNIL && type != LUA_TBOOLEAN) {
-        table_fail(
-            L, index, "tripwire wants true or the path of a pid file, not a %s",
+        table_raise_error(
+            L, index,
+            "the probe option tripwire must be true or the absolute path of a pid file, not a %s",
             lua_typename(L, type));
-    } else if (lua_toboolean(L, -1) && probes_is(L, index, "command")) {
-        table_fail(L, index, "a command has no connection: tripwire wants the path of a pid file");
+    } else if (lua_toboolean(L, -1) && probes_type_has_flag(L, index, "command")) {
+        table_raise_error(
+            L, index,
+            "a command probe has no connection to watch: its option tripwire must be the path of a "
+            "pid file");
     }
     into->tripwire = lua_toboolean(L, -1);
     lua_pop(L, 1);
 }
 
-/* What the probe asks is for the simulated world, which knows no pid file. */
-static struct world_request process(
-    const struct policy_probe *probe, const struct world_request *asked)
+/* Builds a request to watch a process. It includes the probe's target for the simulator. */
+static struct world_request make_process_exit_watch_request(
+    const struct policy_probe *probe, const struct world_request *probed)
 {
     struct world_request wire = {.kind = WORLD_PROCESS};
 
     wire.u.process.pid_file = probe->pid_file;
-    wire.u.process.asks = world_asks(asked);
-    wire.u.process.port = asked->kind == WORLD_MAIL  ? asked->u.mail.port
-                          : asked->kind == WORLD_TCP ? asked->u.tcp.port
-                                                     : 0;
+    wire.u.process.query = world_request_get_query_label(probed);
+    wire.u.process.port = probed->kind == WORLD_MAIL  ? probed->u.mail.port
+                          : probed->kind == WORLD_TCP ? probed->u.tcp.port
+                                                      : 0;
     return wire;
 }
 
-bool policy_tripwire_request(
+bool policy_build_service_exit_watch(
     const struct policy *policy, int probe, int node, struct world_request *request)
 {
     const struct policy_probe *of = &policy->table.probe[probe];
     const char *transport = policy->site->node[node].transport;
-    struct world_request asked = {.kind = WORLD_EXEC};
+    struct world_request probed = {.kind = WORLD_EXEC};
 
     if (!of->scripted) {
-        asked = policy_probe_request(policy, probe, node);
+        probed = policy_get_probe_request(policy, probe, node);
     }
     if (of->pid_file != NULL && transport != NULL && strcmp(transport, "local") == 0) {
-        *request = process(of, &asked);
-    } else if (asked.kind == WORLD_TCP || asked.kind == WORLD_MAIL) {
-        bool mail = asked.kind == WORLD_MAIL;
+        *request = make_process_exit_watch_request(of, &probed);
+    } else if (probed.kind == WORLD_TCP || probed.kind == WORLD_MAIL) {
+        bool mail = probed.kind == WORLD_MAIL;
 
-        *request = (struct world_request){.kind = WORLD_TCP, .u.tcp.hold = true};
-        request->u.tcp.host = mail ? asked.u.mail.host : asked.u.tcp.host;
-        request->u.tcp.port = mail ? asked.u.mail.port : asked.u.tcp.port;
+        *request = (struct world_request){.kind = WORLD_TCP, .u.tcp.stay_connected = true};
+        request->u.tcp.host = mail ? probed.u.mail.host : probed.u.tcp.host;
+        request->u.tcp.port = mail ? probed.u.mail.port : probed.u.tcp.port;
         /* An SMTP session must end with QUIT, also if it is released before the greeting. */
-        if (mail ? asked.u.mail.proto == WORLD_SMTP && asked.u.mail.tls != WORLD_TLS
-                 : asked.u.tcp.expect != NULL && strncmp(asked.u.tcp.expect, "220", 3) == 0) {
+        if (mail ? probed.u.mail.proto == WORLD_SMTP && probed.u.mail.tls != WORLD_TLS
+                 : probed.u.tcp.expect != NULL && strncmp(probed.u.tcp.expect, "220", 3) == 0) {
             request->u.tcp.expect = "220";
         }
     } else {
         return false;
     }
-    request->group = asked.group;
+    request->group = probed.group;
     return true;
 }

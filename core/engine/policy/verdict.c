@@ -6,21 +6,21 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- Reasons made of the probes that were read ------------------------------------------ */
+/* ---- Default reasons, built from the probes that a verdict read ------------------------- */
 
 struct tally {
     int failed, unknown;
     char words[GROUP_TEXT_MAX];
 };
 
-static void verdict_append(char *buffer, size_t size, const char *word)
+static void append_reason(char *buffer, size_t size, const char *word)
 {
     size_t len = strlen(buffer);
 
     snprintf(buffer + len, size - len, "%s%s", len > 0 ? "; " : "", word);
 }
 
-static void verdict_describe(
+static void describe_probe_health(
     const struct group_health *health, const struct group_probe_rules *rules, char *buffer,
     size_t size)
 {
@@ -42,26 +42,26 @@ static void verdict_describe(
             buffer + len, size - (size_t)len, " %d/%d%s%s", run, rules->fall,
             health->detail[0] != '\0' ? ": " : "", health->detail);
     } else {
-        snprintf(buffer + len, size - (size_t)len, ": not asked yet");
+        snprintf(buffer + len, size - (size_t)len, ": no result yet");
     }
 }
 
-/* The reason is made of these, so they count as read. */
-static void note_described(struct policy *policy, int node, int probe)
+/* Marks the probe fields that the reason text quotes as dependencies of the cached result. */
+static void record_probe_cache_dependencies(struct policy *policy, int node, int probe)
 {
     const struct group_health *health = &policy->group->node[node].health[probe];
 
-    memo_note(policy, READ_STATUS, node, probe);
+    memo_record_field_read(policy, READ_STATUS, node, probe);
     if (!health->resting && health->status != GROUP_OK) {
-        memo_note(policy, READ_LAST, node, probe);
-        memo_note(policy, READ_RUN, node, probe);
-        memo_note(policy, READ_DETAIL, node, probe);
+        memo_record_field_read(policy, READ_LAST, node, probe);
+        memo_record_field_read(policy, READ_RUN, node, probe);
+        memo_record_field_read(policy, READ_DETAIL, node, probe);
     }
 }
 
-/* What the verdict rests on. An unknown probe that the policy asked about by name
- * (.unknown, .status) is no excuse. */
-static void take_tally(struct policy *policy, int judged, struct tally *tally)
+/* Counts and describes the failed and unknown probes that a policy function read. An unknown probe
+ * is not counted if the policy tested it explicitly, by .unknown or .status. */
+static void count_failed_and_unknown_probes(struct policy *policy, int judged, struct tally *tally)
 {
     const struct group *group = policy->group;
     int n_probes = policy->table.rules.n_probes;
@@ -71,41 +71,41 @@ static void take_tally(struct policy *policy, int judged, struct tally *tally)
     for (int n = 0; n < group->n_nodes; n++) {
         for (int p = 0; policy->read[n] != 0 && p < n_probes; p++) {
             const struct group_health *health = &group->node[n].health[p];
-            bool asked = policy->asked[n] >> p & 1;
+            bool read_unknown = policy->read_unknown[n] >> p & 1;
             size_t skip = 0;
 
             if (!(policy->read[n] >> p & 1)) {
                 continue;
             }
-            note_described(policy, n, p);
+            record_probe_cache_dependencies(policy, n, p);
             if (health->resting || health->status == GROUP_OK) {
                 continue;
             }
             if (n != judged) {
                 skip = (size_t)snprintf(word, sizeof word, "%s: ", group->node[n].name);
             }
-            verdict_describe(
+            describe_probe_health(
                 health, &policy->table.rules.probe[p], word + skip, sizeof word - skip);
             if (health->status == GROUP_FAIL) {
                 tally->failed++;
-                verdict_append(failed, sizeof failed, word);
+                append_reason(failed, sizeof failed, word);
             } else {
-                tally->unknown += !asked;
-                verdict_append(unknown, sizeof unknown, word);
+                tally->unknown += !read_unknown;
+                append_reason(unknown, sizeof unknown, word);
             }
         }
     }
-    verdict_append(tally->words, sizeof tally->words, failed);
+    append_reason(tally->words, sizeof tally->words, failed);
     if (unknown[0] != '\0') {
-        verdict_append(tally->words, sizeof tally->words, unknown);
+        append_reason(tally->words, sizeof tally->words, unknown);
     }
 }
 
-/* ---- The call ------------------------------------------------------------------------------ */
+/* ---- Calling the policy's functions ------------------------------------------------------- */
 
-static int make_thread(lua_State *L)
+int verdict_create_coroutine(lua_State *L)
 {
-    struct policy *policy = lua_touserdata(L, 1);
+    struct policy *policy = host_policy(L);
 
     policy->verdict_co = lua_newthread(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, policy->tasks_ref);
@@ -114,7 +114,7 @@ static int make_thread(lua_State *L)
     return 0;
 }
 
-void verdict_drop(struct policy *policy)
+void verdict_release_coroutine(struct policy *policy)
 {
     policy->verdict_co = NULL;
     lua_rawgeti(policy->L, LUA_REGISTRYINDEX, policy->tasks_ref);
@@ -123,17 +123,17 @@ void verdict_drop(struct policy *policy)
     lua_pop(policy->L, 1);
 }
 
-void policy_round(struct policy *policy, bool begins)
+void policy_begin_or_end_cpu_batch(struct policy *policy, bool begins)
 {
     policy->in_round = begins;
     if (begins) {
-        limits_refill(policy);
-        policy->limits.entries--; /* nothing has been entered so far */
+        limits_reset_budget(policy);
+        policy->limits.entries--; /* undo the reset's increment: Lua has not been entered yet */
     }
 }
 
-/* Leaves up to three results on verdict_co, from index 1 on. */
-static enum baton_err call(
+/* Calls function(node, group), and leaves three results on verdict_co from index 1 on. */
+static enum baton_err call_verdict_function(
     struct policy *policy, int function_ref, int node, struct baton_error *error)
 {
     struct run_failure failure = {.code = BATON_OK};
@@ -143,16 +143,16 @@ static enum baton_err call(
 
     assert(policy->group != NULL);
     assert(node >= 0 && node < policy->group->n_nodes);
-    if (world_now_ms(policy->world) < policy->silent_until_ms) {
-        return baton_fail(error, BATON_LIMIT, "%s", policy->silent_why);
+    if (world_now_ms(policy->world) < policy->backoff_until_ms) {
+        return baton_fail(error, BATON_LIMIT, "%s", policy->backoff_why);
     }
     if (!policy->in_round || policy->limits.broken) {
-        limits_refill(policy);
+        limits_reset_budget(policy);
     } else {
         policy->limits.entries++;
     }
     if (policy->verdict_co == NULL) {
-        err = run_protected(policy, make_thread, policy, error);
+        err = run_protected(policy, verdict_create_coroutine, NULL, error);
         if (err != BATON_OK) {
             return err;
         }
@@ -163,8 +163,8 @@ static enum baton_err call(
     lua_rawgeti(co, LUA_REGISTRYINDEX, policy->node_ref[node]);
     lua_rawgeti(co, LUA_REGISTRYINDEX, policy->group_ref);
     memset(policy->read, 0, sizeof policy->read);
-    memset(policy->asked, 0, sizeof policy->asked);
-    switch (run_enter(policy, co, 2, &nresults, &failure)) {
+    memset(policy->read_unknown, 0, sizeof policy->read_unknown);
+    switch (run_resume_coroutine(policy, co, 2, &nresults, &failure)) {
     case RUN_DONE:
         policy->no_result = nresults == 0;
         if (lua_checkstack(co, 3)) {
@@ -172,78 +172,74 @@ static enum baton_err call(
         }
         return BATON_OK;
     case RUN_WAITS:
-        assert(!"a verdict can't wait: the primitives refuse");
+        assert(!"a health or guard function can't yield: blocking calls raise an error there");
         return BATON_BUG;
     case RUN_FAILED:
         break;
     }
-    verdict_drop(policy);
-    task_rest(policy, failure.text);
+    verdict_release_coroutine(policy);
+    task_pause_all_if_over_cpu_limit(policy, failure.text);
     return baton_fail(error, failure.code, "%s", failure.text);
 }
 
-enum baton_err policy_stop_list(
+enum baton_err policy_get_guardian_stop_commands(
     struct policy *policy, int node, const char **text, struct baton_error *error)
 {
-    enum baton_err err = call(policy, policy->function_ref[HOST_STOP_LIST], node, error);
+    enum baton_err err =
+        call_verdict_function(policy, policy->function_ref[HOST_STOP_LIST], node, error);
 
     if (err != BATON_OK) {
         return err;
     }
     if (lua_type(policy->verdict_co, 1) != LUA_TSTRING) {
-        return baton_fail(error, BATON_INVALID, "%s: the stop list is not a text", policy->file[1]);
+        return baton_fail(
+            error, BATON_INVALID, "%s: the list of stop commands is not a string", policy->file[1]);
     }
     *text = lua_tostring(policy->verdict_co, 1);
     return BATON_OK;
 }
 
-static void take_reason(const struct policy *policy, struct policy_verdict *verdict)
-{
-    lua_State *co = policy->verdict_co;
-
-    if (lua_type(co, 2) == LUA_TSTRING) {
-        snprintf(verdict->why, sizeof verdict->why, "%s", lua_tostring(co, 2));
-    }
-}
-
-/* Read the first result as an answer. */
-static enum baton_err take_answer(
-    const struct policy *policy, const char *what, struct policy_verdict *verdict,
-    struct baton_error *error)
-{
-    lua_State *co = policy->verdict_co;
-
-    switch (lua_type(co, 1)) {
-    case LUA_TBOOLEAN:
-        verdict->answer = lua_toboolean(co, 1) ? GROUP_YES : GROUP_NO;
-        return BATON_OK;
-    case LUA_TNIL:
-        verdict->answer = GROUP_UNSURE;
-        return BATON_OK;
-    default:
-        return baton_fail(
-            error, BATON_INVALID, "%s:%d: %s must return true, false or nil, not a %s",
-            policy->file[1], policy->table_line, what, lua_typename(co, lua_type(co, 1)));
-    }
-}
-
-static void again(struct policy *policy, struct policy_verdict *verdict)
+static void read_reevaluation_time(struct policy *policy, struct policy_verdict *verdict)
 {
     lua_State *co = policy->verdict_co;
     lua_Number seconds = lua_type(co, 3) == LUA_TNUMBER ? lua_tonumber(co, 3) : -1;
 
-    verdict->again_ms = GROUP_NEVER_MS;
     if (seconds >= 0 && seconds < 1e9) {
         int64_t ms = (int64_t)(seconds * 1000);
 
-        /* Rounded up, but for the error of a subtraction; and never "at once": that would be asked
-         * without end. */
+        /* Round up, ignoring floating-point error. Use at least 1 ms, because a delay of 0 would
+         * re-evaluate the verdict in an endless loop. */
         ms += (lua_Number)ms < seconds * 1000 - 1e-6;
         verdict->again_ms = policy->group->now_ms + (ms > 0 ? ms : 1);
     }
 }
 
-static void say_reason(
+/* Calls the policy function `ref`, and reads its answer, its reason and when to call it again. */
+static enum baton_err call_and_read_verdict(
+    struct policy *policy, const char *what, int ref, int node, struct policy_verdict *verdict,
+    struct baton_error *error)
+{
+    enum baton_err err = call_verdict_function(policy, ref, node, error);
+    lua_State *co = policy->verdict_co;
+
+    if (err != BATON_OK) {
+        return err;
+    }
+    if (lua_isboolean(co, 1)) {
+        verdict->answer = lua_toboolean(co, 1) ? GROUP_YES : GROUP_NO;
+    } else if (!lua_isnil(co, 1)) {
+        return baton_fail(
+            error, BATON_INVALID, "%s:%d: %s must return true, false or nil, not a %s",
+            policy->file[1], run_find_function_line(policy, ref), what, luaL_typename(co, 1));
+    }
+    if (lua_type(co, 2) == LUA_TSTRING) {
+        snprintf(verdict->why, sizeof verdict->why, "%s", lua_tostring(co, 2));
+    }
+    read_reevaluation_time(policy, verdict);
+    return BATON_OK;
+}
+
+static void set_default_reason(
     struct policy *policy, int node, const char *yes, const char *no,
     struct policy_verdict *verdict)
 {
@@ -252,139 +248,129 @@ static void say_reason(
     if (verdict->why[0] != '\0') {
         return;
     }
-    take_tally(policy, node, &tally);
+    count_failed_and_unknown_probes(policy, node, &tally);
     snprintf(
         verdict->why, sizeof verdict->why, "%s",
         tally.words[0] != '\0' && verdict->answer != GROUP_YES ? tally.words
         : verdict->answer == GROUP_YES                         ? yes
         : verdict->answer == GROUP_NO                          ? no
-                                                               : "the policy can't say");
+                                      : "the policy returned nil (unknown)");
 }
 
-static enum baton_err ask_fit(
+static enum baton_err evaluate_health(
     struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error)
 {
     struct tally tally = {0};
     enum baton_err err;
 
-    if (policy->health_ref == LUA_NOREF) { /* by default all probes count */
+    if (policy->health_ref == LUA_NOREF) { /* without a health function, all probes must be ok */
         memset(policy->read, 0, sizeof policy->read);
-        memset(policy->asked, 0, sizeof policy->asked);
+        memset(policy->read_unknown, 0, sizeof policy->read_unknown);
         policy->read[node] = ~(uint32_t)0;
-        take_tally(policy, node, &tally);
+        count_failed_and_unknown_probes(policy, node, &tally);
         verdict->answer = tally.failed + tally.unknown > 0 ? GROUP_NO : GROUP_YES;
     } else {
-        err = call(policy, policy->health_ref, node, error);
-        if (err == BATON_OK) {
-            err = take_answer(policy, "health", verdict, error);
-        }
+        err = call_and_read_verdict(policy, "health", policy->health_ref, node, verdict, error);
         if (err != BATON_OK) {
             return err;
         }
-        take_reason(policy, verdict);
-        again(policy, verdict);
         if (verdict->answer == GROUP_NO) {
-            take_tally(policy, node, &tally);
+            count_failed_and_unknown_probes(policy, node, &tally);
         }
     }
     if (verdict->answer == GROUP_NO && tally.failed == 0 && tally.unknown > 0) {
         verdict->answer = GROUP_UNSURE;
     }
-    say_reason(policy, node, "all probes ok", "the policy says no", verdict);
+    set_default_reason(
+        policy, node, "all probes ok", "the health function returned false", verdict);
     return BATON_OK;
 }
 
-static enum baton_err ask_guard(
+static enum baton_err evaluate_guard(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = call(policy, policy->guard_ref[index], node, error);
+    enum baton_err err = call_and_read_verdict(
+        policy, "a transition's `when`", policy->guard_ref[index], node, verdict, error);
 
-    if (err == BATON_OK) {
-        err = take_answer(policy, "when of a transition", verdict, error);
-    }
     if (err != BATON_OK) {
         return err;
     }
-    take_reason(policy, verdict);
-    again(policy, verdict);
-    say_reason(policy, node, "the guard holds", "the guard does not hold", verdict);
+    set_default_reason(
+        policy, node, "the guard returned true", "the guard returned false", verdict);
     return BATON_OK;
 }
 
-static enum baton_err ask_when(
+static enum baton_err evaluate_remediation_condition(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
-    enum baton_err err = call(policy, policy->remediation_when_ref[index], node, error);
+    enum baton_err err = call_and_read_verdict(
+        policy, "a remediation's `when`", policy->remediation_when_ref[index], node, verdict,
+        error);
 
-    if (err == BATON_OK) {
-        err = take_answer(policy, "when of a remediation", verdict, error);
-    }
     if (err != BATON_OK) {
         return err;
     }
-    take_reason(policy, verdict);
-    again(policy, verdict);
     if (verdict->answer == GROUP_YES && verdict->why[0] == '\0') {
         struct tally tally;
 
-        take_tally(policy, node, &tally);
+        count_failed_and_unknown_probes(policy, node, &tally);
         snprintf(verdict->why, sizeof verdict->why, "%s", tally.words);
     }
-    say_reason(
-        policy, node, "the remediation is called for", "the remediation is not needed", verdict);
+    set_default_reason(
+        policy, node, "the remediation is needed", "the remediation is not needed", verdict);
     return BATON_OK;
 }
 
-enum baton_err verdict_ask(
+enum baton_err verdict_evaluate_cached(
     struct policy *policy, enum host_verdict kind, int index, int node,
     struct policy_verdict *verdict, struct baton_error *error)
 {
-    struct host_memo *memo = memo_of(policy, kind, index, node);
+    struct host_memo *memo = memo_find_cache_entry(policy, kind, index, node);
     enum baton_err err = BATON_BUG;
 
-    if (memo_recall(policy, memo, verdict)) {
+    if (memo_get_cached_verdict(policy, memo, verdict)) {
         return BATON_OK;
     }
     verdict->answer = GROUP_UNSURE;
     verdict->again_ms = GROUP_NEVER_MS;
     verdict->why[0] = '\0';
-    memo_begin(policy);
+    memo_begin_recording_field_reads(policy);
     switch (kind) {
     case HOST_HEALTH_VERDICT:
-        err = ask_fit(policy, node, verdict, error);
+        err = evaluate_health(policy, node, verdict, error);
         break;
     case HOST_GUARD_VERDICT:
-        err = ask_guard(policy, index, node, verdict, error);
+        err = evaluate_guard(policy, index, node, verdict, error);
         break;
     case HOST_WHEN_VERDICT:
-        err = ask_when(policy, index, node, verdict, error);
+        err = evaluate_remediation_condition(policy, index, node, verdict, error);
         break;
     }
-    text_mend(verdict->why);
-    memo_keep(policy, memo, err == BATON_OK ? verdict : NULL);
+    text_repair_utf8(verdict->why);
+    memo_store_verdict(policy, memo, err == BATON_OK ? verdict : NULL);
     return err;
 }
 
-enum baton_err policy_health(
+enum baton_err policy_evaluate_health(
     struct policy *policy, int node, struct policy_verdict *verdict, struct baton_error *error)
 {
-    return verdict_ask(policy, HOST_HEALTH_VERDICT, 0, node, verdict, error);
+    return verdict_evaluate_cached(policy, HOST_HEALTH_VERDICT, 0, node, verdict, error);
 }
 
-enum baton_err policy_guard(
+enum baton_err policy_evaluate_guard(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
     assert(index >= 0 && index < policy->table.n_transitions);
-    return verdict_ask(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
+    return verdict_evaluate_cached(policy, HOST_GUARD_VERDICT, index, node, verdict, error);
 }
 
-enum baton_err policy_remediation_when(
+enum baton_err policy_evaluate_repair_condition(
     struct policy *policy, int index, int node, struct policy_verdict *verdict,
     struct baton_error *error)
 {
     assert(index >= 0 && index < policy->table.rules.n_remediations);
-    return verdict_ask(policy, HOST_WHEN_VERDICT, index, node, verdict, error);
+    return verdict_evaluate_cached(policy, HOST_WHEN_VERDICT, index, node, verdict, error);
 }

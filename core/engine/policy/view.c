@@ -1,10 +1,11 @@
-/* The objects that scripts hold. They know indexes only; what they show is asked of facts.c at each
- * look. The names of a node are in one table: facts and probes as numbers, methods as functions. */
+/* Views: the Lua objects for the group, nodes and probes. A view stores only indexes, and gets each
+ * field from facts.c. One table maps a node's field names to fact numbers or methods. */
 #include "engine/policy/host.h"
 
 #include <lauxlib.h>
 
-#define PROBE_BASE 1000 /* in that table: PROBE_BASE + probe */
+/* in the table of a node's field names, a probe is PROBE_BASE + its index */
+#define PROBE_BASE 1000
 
 struct node_view {
     int node;
@@ -14,23 +15,23 @@ struct probe_view {
     int node, probe;
 };
 
-/* upvalue: table of names */
-static int probe_index(lua_State *L)
+/* Implements __index of a probe's Lua object. The upvalue is the table of field names. */
+static int get_probe_view_field(lua_State *L)
 {
     const struct probe_view *view = lua_touserdata(L, 1);
 
     lua_pushvalue(L, 2);
     if (lua_rawget(L, lua_upvalueindex(1)) != LUA_TNUMBER) {
-        return facts_refuse(L, FACTS_PROBE, sandbox_tostring(L, 2));
+        return facts_raise_unknown_field(L, FACTS_PROBE, sandbox_tostring(L, 2));
     }
     if (host_policy(L)->fetches != NULL) {
-        probe_condition_read(host_policy(L)->fetches, view->probe);
+        probe_condition_log_field_read(host_policy(L)->fetches, view->probe);
     }
-    return facts_push_probe(L, view->node, view->probe, (int)lua_tointeger(L, -1));
+    return facts_push_probe_field(L, view->node, view->probe, (int)lua_tointeger(L, -1));
 }
 
-/* upvalue: table of names */
-static int node_index(lua_State *L)
+/* Implements __index of a node's Lua object. The upvalue is the table of field names. */
+static int get_node_view_field(lua_State *L)
 {
     const struct node_view *view = lua_touserdata(L, 1);
     lua_Integer code;
@@ -42,13 +43,14 @@ static int node_index(lua_State *L)
     case LUA_TFUNCTION:
         return 1;
     default:
-        return facts_refuse(L, FACTS_NODE, sandbox_tostring(L, 2));
+        return facts_raise_unknown_field(L, FACTS_NODE, sandbox_tostring(L, 2));
     }
     code = lua_tointeger(L, -1);
     if (code < PROBE_BASE) {
-        return facts_push_node(L, view->node, (int)code);
+        return facts_push_node_field(L, view->node, (int)code);
     }
-    if (host_policy(L)->fetches != NULL && probe_condition_fetched(L, (int)code - PROBE_BASE)) {
+    if (host_policy(L)->fetches != NULL &&
+        probe_condition_log_probe_access(L, (int)code - PROBE_BASE)) {
         return 1;
     }
     lua_getiuservalue(L, 1, 1);
@@ -56,7 +58,7 @@ static int node_index(lua_State *L)
     return 1;
 }
 
-static int node_name(lua_State *L)
+static int push_node_name(lua_State *L)
 {
     const struct node_view *view = lua_touserdata(L, 1);
 
@@ -64,7 +66,7 @@ static int node_name(lua_State *L)
     return 1;
 }
 
-int view_node(lua_State *L, int index)
+int view_get_node_index(lua_State *L, int index)
 {
     const struct policy *policy = host_policy(L);
 
@@ -85,48 +87,49 @@ int view_node(lua_State *L, int index)
     return GROUP_NOBODY;
 }
 
-/* upvalue: table of names */
-static int group_index(lua_State *L)
+/* Implements __index of the group's Lua object. The upvalue is the table of field names. */
+static int get_group_view_field(lua_State *L)
 {
     lua_pushvalue(L, 2);
     if (lua_rawget(L, lua_upvalueindex(1)) != LUA_TNUMBER) {
-        return facts_refuse(L, FACTS_GROUP, sandbox_tostring(L, 2));
+        return facts_raise_unknown_field(L, FACTS_GROUP, sandbox_tostring(L, 2));
     }
-    return facts_push_group(L, (int)lua_tointeger(L, -1));
+    return facts_push_group_field(L, (int)lua_tointeger(L, -1));
 }
 
-static int group_name(lua_State *L)
+static int push_group_name(lua_State *L)
 {
     lua_pushstring(L, host_policy(L)->site->group);
     return 1;
 }
 
-/* ---- Set-up -------------------------------------------------------------------------------- */
+/* ---- Creating the views ------------------------------------------------------------------- */
 
-static int read_only(lua_State *L)
+static int raise_read_only_error(lua_State *L)
 {
-    return run_blame(L, "%s is read-only", lua_type(L, 1) == LUA_TUSERDATA ? "a view" : "this");
+    return policy_raise_lua_error(
+        L, "this %s is read-only", lua_type(L, 1) == LUA_TUSERDATA ? "object" : "list");
 }
 
-/* A metatable whose __index looks into the table of names on the top. [-1, +1] MAY_THROW */
-static void push_meta(lua_State *L, const char *name, lua_CFunction index, lua_CFunction to_string)
+/* Replaces the table of field names on top of the stack with a metatable. [-1, +1] MAY_THROW */
+static void push_view_metatable(
+    lua_State *L, const char *name, lua_CFunction index, lua_CFunction to_string)
 {
     lua_createtable(L, 0, 4);
     lua_insert(L, -2);
     lua_pushcclosure(L, index, 1);
     lua_setfield(L, -2, "__index");
-    lua_pushcfunction(L, read_only);
+    lua_pushcfunction(L, raise_read_only_error);
     lua_setfield(L, -2, "__newindex");
     if (to_string != NULL) {
         lua_pushcfunction(L, to_string);
         lua_setfield(L, -2, "__tostring");
     }
-    lua_pushstring(L, name);
-    lua_setfield(L, -2, "__name");
+    table_set_string(L, "__name", name);
 }
 
-/* core.method(name, function): what nodes can do */
-static int add_method(lua_State *L)
+/* Implements core.method(name, function), which adds a method to all nodes. */
+static int add_node_method(lua_State *L)
 {
     luaL_checkstring(L, 1);
     luaL_checktype(L, 2, LUA_TFUNCTION);
@@ -137,15 +140,15 @@ static int add_method(lua_State *L)
     return 0;
 }
 
-void view_register(lua_State *L)
+void view_register_objects(lua_State *L)
 {
     struct policy *policy = host_policy(L);
 
     luaL_checkstack(L, 8, NULL);
-    facts_push_names(L, FACTS_NODE);
+    facts_push_field_name_to_id_map(L, FACTS_NODE);
     lua_pushvalue(L, -1);
     policy->names_ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    push_meta(L, "node", node_index, node_name);
+    push_view_metatable(L, "node", get_node_view_field, push_node_name);
     for (int i = 0; i < policy->site->n_nodes; i++) {
         struct node_view *view = lua_newuserdatauv(L, sizeof *view, 1);
 
@@ -158,28 +161,28 @@ void view_register(lua_State *L)
     }
     lua_pop(L, 1);
     lua_newuserdatauv(L, 0, 0);
-    facts_push_names(L, FACTS_GROUP);
-    push_meta(L, "group", group_index, group_name);
+    facts_push_field_name_to_id_map(L, FACTS_GROUP);
+    push_view_metatable(L, "group", get_group_view_field, push_group_name);
     lua_setmetatable(L, -2);
     lua_pushvalue(L, -1);
     policy->group_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_setfield(L, -2, "group");
-    facts_push_names(L, FACTS_PROBE);
-    push_meta(L, "probe", probe_index, NULL);
+    facts_push_field_name_to_id_map(L, FACTS_PROBE);
+    push_view_metatable(L, "probe", get_probe_view_field, NULL);
     policy->view_meta_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_newtable(L);
     lua_createtable(L, 0, 1);
-    lua_pushcfunction(L, read_only);
+    lua_pushcfunction(L, raise_read_only_error);
     lua_setfield(L, -2, "__newindex");
     lua_pushvalue(L, -1);
     policy->list_meta_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     lua_setmetatable(L, -2);
     policy->none_ref = luaL_ref(L, LUA_REGISTRYINDEX);
-    lua_pushcfunction(L, add_method);
+    lua_pushcfunction(L, add_node_method);
     lua_setfield(L, -2, "method");
 }
 
-void view_add_probe(lua_State *L, int probe)
+void view_add_probe_to_nodes(lua_State *L, int probe)
 {
     struct policy *policy = host_policy(L);
     int name = lua_gettop(L);
@@ -204,7 +207,7 @@ void view_add_probe(lua_State *L, int probe)
     lua_settop(L, name);
 }
 
-bool view_has_name(lua_State *L)
+bool view_node_has_field(lua_State *L)
 {
     bool has;
 

@@ -1,28 +1,32 @@
-/* What a script that waits calls: requests, branches, deadlines. */
+/* Lua functions that suspend a task: requests, parallel branches and deadlines. */
 #include "engine/policy/host.h"
 
 #include <assert.h>
 #include <lauxlib.h>
 #include <stdio.h>
 
-/* The task that this call belongs to. MAY_THROW */
-static struct policy_task *waiting_task(lua_State *L, const char *what)
+/* Returns the running task, or raises an error if the caller may not wait. MAY_THROW */
+static struct policy_task *require_yieldable_task(lua_State *L, const char *what)
 {
     struct policy *policy = host_policy(L);
 
     if (policy->current == NULL) {
-        run_blame(
-            L, "%s waits: that is possible in actions, probes and looks, not in %s", what,
-            policy->source != NULL ? "the policy file itself" : "fit, when or a guard");
+        policy_raise_lua_error(
+            L,
+            "%s is a blocking call, which is allowed in actions, probes and status checks, not in "
+            "%s",
+            what, policy->source != NULL ? "the policy file itself" : "health, when or a guard");
     }
     if (!lua_isyieldable(L)) {
-        run_blame(L, "%s waits: not possible inside a metamethod, sort or gsub", what);
+        policy_raise_lua_error(
+            L, "%s is a blocking call, which is not allowed inside a metamethod, sort or gsub",
+            what);
     }
     return policy->current;
 }
 
-/* [-0, +1] MAY_THROW */
-static int wait_end(lua_State *L, int status, lua_KContext context)
+/* Continues core.wait after the yield: pushes the request's result. [-0, +1] MAY_THROW */
+static int continue_wait_after_yield(lua_State *L, int status, lua_KContext context)
 {
     struct policy_task *task = host_policy(L)->current;
     const struct world_result *result = task->result;
@@ -35,34 +39,36 @@ static int wait_end(lua_State *L, int status, lua_KContext context)
     return 1;
 }
 
-/* core.wait(kind, request, node?) → result. MAY_THROW, yields */
-static int wait_for(lua_State *L)
+/* Implements core.wait(kind, request, node?), which returns the result. MAY_THROW, yields */
+static int wait_for_request(lua_State *L)
 {
-    enum world_kind kind = request_kind(L, luaL_checkstring(L, 1));
-    struct policy_task *task = waiting_task(L, lua_tostring(L, 1));
-    int node = lua_gettop(L) >= 3 ? view_node(L, 3) : GROUP_NOBODY;
+    enum world_kind kind = request_parse_kind(L, luaL_checkstring(L, 1));
+    struct policy_task *task = require_yieldable_task(L, lua_tostring(L, 1));
+    int node = lua_gettop(L) >= 3 ? view_get_node_index(L, 3) : GROUP_NOBODY;
     const char *key = kind == WORLD_SLEEP ? "sleep" : "timeout";
     struct world_request request;
 
     lua_settop(L, 2);
-    limits_charge(L, HOST_TASK_COST);
-    request_read(L, kind, node, &request);
+    limits_charge_instructions(L, HOST_TASK_COST);
+    request_read_from_lua_table(L, kind, node, &request);
     if (time_units_look_like_ms(key, request.timeout_ms)) {
-        time_units_note(task->policy, key, request.timeout_ms, run_own_line(L));
+        time_units_record_if_likely_ms(
+            task->policy, key, request.timeout_ms, run_find_policy_line(L));
     }
-    task_ask(task, &request);
-    return lua_yieldk(L, 0, 0, wait_end);
+    task_start_request(task, &request);
+    return lua_yieldk(L, 0, 0, continue_wait_after_yield);
 }
 
-static void check_room(lua_State *L, const struct policy *policy, int wanted)
+static void check_task_limit(lua_State *L, const struct policy *policy, int wanted)
 {
     if (policy->n_tasks + wanted > POLICY_TASKS_MAX) {
-        run_blame(L, "more than %d tasks and branches at once", POLICY_TASKS_MAX);
+        policy_raise_lua_error(
+            L, "the policy runs more than %d Lua coroutines at once", POLICY_TASKS_MAX);
     }
 }
 
-/* Raise what a branch died of. MAY_THROW */
-static void pass_on_failure(lua_State *L, struct policy_task *task)
+/* Rethrows the error of the first failed child task of `task`, if any. MAY_THROW */
+static void rethrow_child_task_error(lua_State *L, struct policy_task *task)
 {
     struct policy_task *child;
 
@@ -78,15 +84,15 @@ static void pass_on_failure(lua_State *L, struct policy_task *task)
     }
 }
 
-/* [-0, +number of branches] MAY_THROW */
-static int parallel_end(lua_State *L, int status, lua_KContext context)
+/* Continues parallel() after the yield: pushes one result for each branch. MAY_THROW */
+static int continue_parallel_after_yield(lua_State *L, int status, lua_KContext context)
 {
     struct policy_task *task = host_policy(L)->current;
     int count = 0;
 
     (void)status;
     (void)context;
-    pass_on_failure(L, task);
+    rethrow_child_task_error(L, task);
     while (task->children != NULL) {
         struct policy_task *child = task->children;
 
@@ -103,11 +109,11 @@ static int parallel_end(lua_State *L, int status, lua_KContext context)
     return count;
 }
 
-/* parallel(f, …) → the first result of each. MAY_THROW, yields */
-static int parallel(lua_State *L)
+/* Implements parallel(f, …), which returns the first result of each function. MAY_THROW, yields */
+static int run_parallel(lua_State *L)
 {
     struct policy *policy = host_policy(L);
-    struct policy_task *task = waiting_task(L, "parallel");
+    struct policy_task *task = require_yieldable_task(L, "parallel");
     int count = lua_gettop(L);
 
     if (count == 0) {
@@ -115,19 +121,21 @@ static int parallel(lua_State *L)
     }
     for (int i = 1; i <= count; i++) {
         if (lua_type(L, i) != LUA_TFUNCTION) {
-            run_blame(L, "parallel wants functions, argument %d is a %s", i, luaL_typename(L, i));
+            policy_raise_lua_error(
+                L, "parallel() must be given functions, but argument %d is a %s", i,
+                luaL_typename(L, i));
         }
     }
-    check_room(L, policy, count);
+    check_task_limit(L, policy, count);
     for (int i = 1; i <= count; i++) {
         lua_pushvalue(L, i);
-        task_branch(L, task, 0);
+        task_create_child(L, task, 0);
     }
-    return lua_yieldk(L, 0, 0, parallel_end);
+    return lua_yieldk(L, 0, 0, continue_parallel_after_yield);
 }
 
-/* [-0, +results] MAY_THROW */
-static int deadline_end(lua_State *L, int status, lua_KContext context)
+/* Continues deadline() after the yield: pushes the results, or nil and a message. MAY_THROW */
+static int continue_deadline_after_yield(lua_State *L, int status, lua_KContext context)
 {
     struct policy_task *task = host_policy(L)->current;
     struct policy_task *child = task->children;
@@ -141,7 +149,7 @@ static int deadline_end(lua_State *L, int status, lua_KContext context)
         task_free(child);
         return 2;
     }
-    pass_on_failure(L, task);
+    rethrow_child_task_error(L, task);
     count = child->nresults;
     luaL_checkstack(L, count + 4, NULL);
     lua_xmove(child->co, L, count);
@@ -149,49 +157,56 @@ static int deadline_end(lua_State *L, int status, lua_KContext context)
     return count;
 }
 
-/* deadline(seconds, f, …) → what f returns, or nil and why. MAY_THROW, yields */
-static int deadline(lua_State *L)
+/* Implements deadline(seconds, f, …): f's results, or nil and a message. MAY_THROW, yields */
+static int run_with_deadline(lua_State *L)
 {
     struct policy *policy = host_policy(L);
-    struct policy_task *task = waiting_task(L, "deadline"), *child;
+    struct policy_task *task = require_yieldable_task(L, "deadline"), *child;
     lua_Number seconds = lua_tonumber(L, 1);
 
     if (!(seconds > 0 && seconds <= 86400 * 7)) {
-        run_blame(L, "deadline wants seconds above 0 and a function");
+        policy_raise_lua_error(
+            L, "deadline() must be given a number of seconds above 0 and a function");
     }
     if (lua_type(L, 2) != LUA_TFUNCTION) {
-        run_blame(L, "deadline wants a function, not a %s", luaL_typename(L, 2));
+        policy_raise_lua_error(
+            L, "the second argument of deadline() must be a function, not a %s",
+            luaL_typename(L, 2));
     }
-    check_room(L, policy, 1);
-    child = task_branch(L, task, lua_gettop(L) - 2);
-    task_limit(child, (int64_t)(seconds * 1000 + 0.5));
-    return lua_yieldk(L, 0, 0, deadline_end);
+    check_task_limit(L, policy, 1);
+    child = task_create_child(L, task, lua_gettop(L) - 2);
+    task_set_timeout(child, (int64_t)(seconds * 1000 + 0.5));
+    return lua_yieldk(L, 0, 0, continue_deadline_after_yield);
 }
 
-/* note(text): what the task waits for, in words; part of "timed out after …". */
-static int note(lua_State *L)
+/* Implements note(text): records what the task is waiting for, for the timeout message. */
+static int set_task_wait_description(lua_State *L)
 {
     struct policy_task *task = host_policy(L)->current;
     const char *text = luaL_checkstring(L, 1);
 
     if (task != NULL) {
-        snprintf(task_root(task)->note, sizeof task->note, "%s", text);
+        snprintf(task_find_root(task)->note, sizeof task->note, "%s", text);
     }
     return 0;
 }
 
-bool wait_passes_on(lua_State *L, lua_CFunction function)
+bool wait_is_rethrowing_script_error(lua_State *L, lua_CFunction function)
 {
     const struct policy_task *task = host_policy(L)->current;
 
-    return (function == parallel || function == deadline) && task != NULL && task->deliberate;
+    return (function == run_parallel || function == run_with_deadline) && task != NULL &&
+           task->deliberate;
 }
 
-void wait_register(lua_State *L)
+void wait_register_functions(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"wait", wait_for}, {"parallel", parallel}, {"deadline", deadline},
-        {"note", note},     {NULL, NULL},
+        {"wait", wait_for_request},
+        {"parallel", run_parallel},
+        {"deadline", run_with_deadline},
+        {"note", set_task_wait_description},
+        {NULL, NULL},
     };
 
     luaL_setfuncs(L, functions, 0);

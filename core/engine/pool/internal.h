@@ -1,112 +1,112 @@
-/* What the files of core/engine/pool share: pool.c has the lease and who has what, replicate.c
- * hands records on to the store, saved_state.c says what stands there. */
+/* Internal declarations of core/engine/pool: pool.c manages the lease and assigns the groups,
+ * replicate.c copies their state to the store, and saved_state.c encodes that state. */
 #ifndef BATON_ENGINE_POOL_INTERNAL_H
 #define BATON_ENGINE_POOL_INTERNAL_H
 
 #include "engine/pool/pool.h"
 #include "engine/world_proxy.h"
 
-#define POOL_NAMES_MAX 256 /* controllers */
+#define POOL_NAMES_MAX 256 /* maximum number of controllers in a pool */
 
-enum pool_has {
-    POOL_OTHERS = 0, /* or nobody's */
-    POOL_TAKING,
+enum pool_assignment {
+    POOL_OTHERS = 0, /* the group belongs to another controller, or to none */
+    POOL_ACQUIRING,
     POOL_OURS,
-    POOL_GIVING, /* not watched any more; the store has our name there, and gets the last records */
+    POOL_RELEASING, /* no longer managed, but still ours in etcd until its state is saved */
 };
 
-/* Records on their way, to the journal and to the store. */
+/* A batch of records that is being written to the journal, and as group state to etcd. */
 struct pool_job {
     struct pool_member *member;
     int64_t seq;
     world_recorded_fn *done;
     void *arg;
-    bool written; /* the journal has written them */
-    bool refused; /* the journal has refused them */
+    bool written; /* the journal has written the batch of records */
+    bool refused; /* the journal has refused the batch of records */
     struct baton_error error;
     struct pool_job *prev, *next;
 };
 
-struct pool_member { /* a group */
+struct pool_member { /* the controller pool's state for one group */
     struct pool *pool;
-    int index; /* in the pool's groups */
-    enum pool_has has;
-    bool wanted;      /* it is this one's by the names */
-    uint64_t request; /* TAKE or GIVE */
-    int64_t again_ms; /* not asked for before */
-    /* While it is ours, and until the store has the last records: */
+    int index; /* index into the controller pool's groups */
+    enum pool_assignment has;
+    bool wanted;      /* rendezvous hashing assigns the group to this controller */
+    uint64_t request; /* id of the pending ACQUIRE or RELEASE request */
+    int64_t again_ms; /* earliest time of the next attempt to acquire the group */
+    /* Valid while this controller has the group, and until its final state is saved: */
     struct group_memory *memory;
-    int64_t revision; /* of what is kept */
-    int64_t seq;      /* of the last record in that; -1: nothing of ours is there yet */
-    char *text;       /* on its way there */
-    int64_t text_seq; /* `text` has all records up to this one */
-    uint64_t keeping; /* that request, or the pause before it is made again */
+    int64_t revision;      /* etcd revision of the group's saved state */
+    int64_t seq;           /* number of the last journal record saved to etcd; -1: none yet */
+    char *text;            /* the serialised state that is being saved */
+    int64_t text_seq;      /* number of the last journal record that `text` includes */
+    uint64_t save_request; /* id of the save request, or of its retry timer */
     struct pool_job *jobs;
 };
 
 struct pool {
-    struct world_proxy front;    /* first: what pool_world gives */
-    struct lease_client *client; /* the world behind that */
+    struct world_proxy front;    /* must be first, so that the pointer types can be cast */
+    struct lease_client *client; /* the lease protocol, which `front` wraps */
     struct pool_setup setup;
     char self[GROUP_NAME_MAX];
-    struct pool_member **member; /* [n_groups]; requests point at them, so they never move */
-    int n_here, n_taking, next;  /* next: who is looked at first when one is taken */
-    int gives;                   /* since the last renewal */
+    struct pool_member **member;   /* [n_groups]; allocated singly, as requests point to them */
+    int n_here, n_acquiring, next; /* next: index at which the next acquisition starts */
     int n_names;
     char name[POOL_NAMES_MAX][GROUP_NAME_MAX];
-    char groups[16];                     /* a sum of their names and nodes */
-    char other[GROUP_NAME_MAX];          /* a controller whose configuration has others; "" */
-    int64_t sent_ms, good_ms;            /* the last renewal, and the last that succeeded */
-    bool proven;                         /* its lease is, by that one */
-    uint64_t renewal, pause, end, retry; /* requests under way; 0: none */
-    int64_t end_at_ms;                   /* then it ends, whatever the store has */
-    void (*ended)(void *arg);            /* not NULL: it ends */
+    char groups[16];            /* hash of all group and node names */
+    char other[GROUP_NAME_MAX]; /* name of a controller configured with other groups, or "" */
+    int64_t sent_ms, good_ms;   /* when the last, and last successful, lease renewal was sent */
+    bool proven;                /* the lease is known to be valid */
+    uint64_t renewal, pause, end, retry; /* ids of pending requests; 0: none */
+    int64_t end_at_ms;                   /* shutdown deadline, even if state is unsaved */
+    void (*ended)(void *arg);            /* shutdown callback; set during shutdown */
     void *ended_arg;
-    bool silent; /* the store does not answer, and that was said */
+    bool silent; /* the failure to renew the lease has been logged */
     char why[GROUP_TEXT_MAX];
 };
 
-static inline struct world *pool_behind(const struct pool *pool)
+static inline struct world *pool_underlying_io_interface(const struct pool *pool)
 {
     return pool->front.behind;
 }
 
-static inline const struct site *pool_group_of(const struct pool_member *member)
+static inline const struct site *pool_get_group_config(const struct pool_member *member)
 {
     return &member->pool->setup.group[member->index];
 }
 
-/* Ask the store about a group; `member` NULL: about the controllers. */
-uint64_t pool_ask(
+/* Sends an etcd request about a group, or about the controller's lease if `member` is NULL. */
+uint64_t pool_send_etcd_request(
     struct pool *pool, enum world_pool_op op, const struct pool_member *member, const char *text,
     int64_t timeout_ms, world_done_fn *done, void *arg);
-uint64_t pool_sleep(struct pool *pool, int64_t ms, world_done_fn *done, void *arg);
-void pool_stop(struct pool *pool, uint64_t *request);
-void pool_lose(struct pool_member *member, const char *why);
-/* The store has all that is known of the group; or it says that another one has the group. */
-void pool_kept(struct pool_member *member);
-void pool_not_kept(struct pool_member *member, const char *why);
+uint64_t pool_start_timer(struct pool *pool, int64_t ms, world_done_fn *done, void *arg);
+void pool_cancel_request(struct pool *pool, uint64_t *request);
+struct pool_member *pool_find_group_by_name(
+    const struct pool *pool, const char *group); /* or NULL */
+/* Called when the group's state is saved, or when the save was refused because the group is
+ * lost. */
+void pool_continue_release_after_save(struct pool_member *member);
+void pool_drop_group_after_refused_save(struct pool_member *member, const char *why);
 
-/* ---- replicate.c -------------------------------------------------------------------------------
- */
+/* ---- replicate.c ---- */
 
-/* From now on, or not any more: keep what the group's records say. `text`: what the last one kept,
- * "" for nothing. The group's controller is begun in between. */
+/* Start and stop replicating the group's state. `text` is the state that the previous controller
+ * saved, or "". replicate_begin also calls the setup's on_acquired callback. */
 void replicate_begin(struct pool_member *member, const char *text, int64_t revision);
 void replicate_end(struct pool_member *member);
-/* Is all in the store that the records say? Also where none are kept. */
+/* Returns true if etcd has the group's state up to the last journal record, or needs none. */
 bool replicate_is_done(const struct pool_member *member);
-/* The operation `record` of the world in front. */
-void replicate_record(
+/* Writes records to the journal and the group's state to etcd; implements world_ops.record. */
+void replicate_journal_records(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg);
 
-/* ---- saved_state.c
- * ------------------------------------------------------------------------------- */
+/* ---- saved_state.c ---- */
 
-/* As JSON, nodes by their names; for memory_free. */
-char *saved_state_write(const struct group_memory *memory, const struct site *group);
-/* What can't be understood pauses the group, and says why. */
-void saved_state_read(const char *text, const struct site *group, struct group_memory *memory);
+/* Serialises a group's state as JSON, with nodes by name. Free the result with memory_free. */
+char *saved_state_to_json_text(const struct group_memory *memory, const struct site *group);
+/* Parses a group's saved state. If it is unreadable, the group is paused with the reason. */
+void saved_state_from_json_text(
+    const char *text, const struct site *group, struct group_memory *memory);
 
 #endif

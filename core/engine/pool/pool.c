@@ -1,4 +1,5 @@
-/* The lease of this controller, who else is there, and whose each group is. */
+/* Renews this controller's lease, tracks the other controllers, and acquires and releases
+ * groups. */
 #include "internal.h"
 
 #include "base/memory.h"
@@ -9,64 +10,60 @@
 #include <uthash.h>
 
 #define END_TIMEOUT_MS 1000
-#define END_KEPT_MS    2000 /* at most, until the store has all that the next one is to know */
-#define END_LOOK_MS    20   /* how often it is asked whether the store has all */
+#define END_SAVE_MS    2000 /* at shutdown, maximum wait for the groups' state to be saved */
+#define END_POLL_MS    20   /* at shutdown, how often to check whether the state is saved */
 
-static void renew(struct pool *pool);
-static void take_more(struct pool *pool);
+static void renew_controller_lease(struct pool *pool);
+static void acquire_assigned_groups(struct pool *pool);
 
-/* ---- What its parts share ------------------------------------------------------------------ */
-
-uint64_t pool_ask(
+uint64_t pool_send_etcd_request(
     struct pool *pool, enum world_pool_op op, const struct pool_member *member, const char *text,
     int64_t timeout_ms, world_done_fn *done, void *arg)
 {
     struct world_request request = {.kind = WORLD_POOL, .timeout_ms = timeout_ms};
 
-    request.group = member != NULL ? pool_group_of(member)->group : NULL;
+    request.group = member != NULL ? pool_get_group_config(member)->group : NULL;
     request.u.pool.op = op;
     request.u.pool.ttl_ms = pool->setup.ttl_ms;
     request.u.pool.seen = member != NULL ? member->revision : 0;
     request.u.pool.text = text;
-    return world_start(pool_behind(pool), &request, done, arg);
+    return world_start_io_request(pool_underlying_io_interface(pool), &request, done, arg);
 }
 
-uint64_t pool_sleep(struct pool *pool, int64_t ms, world_done_fn *done, void *arg)
+uint64_t pool_start_timer(struct pool *pool, int64_t ms, world_done_fn *done, void *arg)
 {
     struct world_request request = {.kind = WORLD_SLEEP, .timeout_ms = ms > 0 ? ms : 1};
 
-    return world_start(pool_behind(pool), &request, done, arg);
+    return world_start_io_request(pool_underlying_io_interface(pool), &request, done, arg);
 }
 
-void pool_stop(struct pool *pool, uint64_t *request)
+void pool_cancel_request(struct pool *pool, uint64_t *request)
 {
     if (*request != 0) {
-        world_cancel(pool_behind(pool), *request);
+        world_cancel_io_request(pool_underlying_io_interface(pool), *request);
         *request = 0;
     }
 }
 
-static void pool_say(
+static void log_controller_pool_message(
     struct pool *pool, enum world_level level, const struct pool_member *member, const char *text)
 {
     struct world_log line = {
         .level = level,
-        .group = member != NULL ? pool_group_of(member)->group : NULL,
+        .group = member != NULL ? pool_get_group_config(member)->group : NULL,
         .event = "controllers",
         .text = text};
 
-    pool_behind(pool)->ops->log(pool_behind(pool), &line);
+    pool_underlying_io_interface(pool)->ops->log(pool_underlying_io_interface(pool), &line);
 }
 
 static int64_t pool_now_ms(const struct pool *pool)
 {
-    return world_now_ms(pool_behind(pool));
+    return world_now_ms(pool_underlying_io_interface(pool));
 }
 
-/* ---- Whose is it? -------------------------------------------------------------------------- */
-
-/* Highest weight wins: who comes takes only what is his, who goes leaves only what was his. */
-static unsigned weigh(const char *controller, const char *group)
+/* Returns the rendezvous hash of a controller and a group; the highest weight gets the group. */
+static unsigned rendezvous_hash_weight(const char *controller, const char *group)
 {
     char both[2 * GROUP_NAME_MAX];
     unsigned len = (unsigned)snprintf(both, sizeof both, "%s/%s", group, controller), weight;
@@ -75,14 +72,14 @@ static unsigned weigh(const char *controller, const char *group)
     return weight;
 }
 
-static const char *whose(const struct pool *pool, const char *group)
+static const char *find_assigned_controller(const struct pool *pool, const char *group)
 {
     const char *best = NULL;
     unsigned highest = 0;
     int i;
 
     for (i = 0; i < pool->n_names; i++) {
-        unsigned weight = weigh(pool->name[i], group);
+        unsigned weight = rendezvous_hash_weight(pool->name[i], group);
 
         if (pool->setup.first != NULL && strcmp(pool->name[i], pool->setup.first) == 0) {
             return pool->name[i];
@@ -95,8 +92,8 @@ static const char *whose(const struct pool *pool, const char *group)
     return best;
 }
 
-/* Whatever their order, and that of their nodes. */
-static void sum_groups(struct pool *pool)
+/* Hashes the names of all groups and their nodes, independently of their order. */
+static void hash_group_names(struct pool *pool)
 {
     unsigned sum = 0;
     int i, j;
@@ -104,32 +101,32 @@ static void sum_groups(struct pool *pool)
     for (i = 0; i < pool->setup.n_groups; i++) {
         const struct site *group = &pool->setup.group[i];
 
-        sum += weigh("", group->group);
+        sum += rendezvous_hash_weight("", group->group);
         for (j = 0; j < group->n_nodes; j++) {
-            sum += weigh(group->node[j].name, group->group);
+            sum += rendezvous_hash_weight(group->node[j].name, group->group);
         }
     }
     snprintf(pool->groups, sizeof pool->groups, "%08x", sum);
 }
 
-/* A group that only some have in their configuration may be, by its name, one of the others', who
- * know nothing of it. */
-static void compare(struct pool *pool, const char *other)
+/* Warns about a controller with different groups, because a group may be assigned to a controller
+ * that does not have it in its configuration. */
+static void warn_if_controller_groups_differ(struct pool *pool, const char *other)
 {
     char text[GROUP_NAME_MAX + 160];
 
     if (other[0] != '\0' && strcmp(pool->other, other) != 0) {
         snprintf(
             text, sizeof text,
-            "%s has other groups or nodes in its configuration: some groups may be watched by "
-            "nobody, until all have the same",
+            "%s has other groups or nodes in its configuration: some groups may have no "
+            "controller until the configurations match",
             other);
-        pool_say(pool, WORLD_ALERT, NULL, text);
+        log_controller_pool_message(pool, WORLD_ALERT, NULL, text);
     }
     snprintf(pool->other, sizeof pool->other, "%s", other);
 }
 
-static void read_names(struct pool *pool, const char *names)
+static void parse_controllers_and_assign_groups(struct pool *pool, const char *names)
 {
     char other[GROUP_NAME_MAX] = "";
     int i;
@@ -140,25 +137,24 @@ static void read_names(struct pool *pool, const char *names)
         char *name = pool->name[pool->n_names++];
 
         snprintf(name, GROUP_NAME_MAX, "%.*s", len, names);
-        /* Our own sum may be an old one, if a reload came during this renewal. */
+        /* This controller's own stored hash may be outdated, after a reload during the renewal. */
         if (strcmp(name, pool->self) != 0 && all > len + 1 &&
             strncmp(names + len + 1, pool->groups, (size_t)(all - len - 1)) != 0) {
             snprintf(other, sizeof other, "%s", name);
         }
         names += all + (names[all] == '\n');
     }
-    compare(pool, other);
+    warn_if_controller_groups_differ(pool, other);
     for (i = 0; i < pool->setup.n_groups; i++) {
-        const char *owner = whose(pool, pool->setup.group[i].group);
+        const char *owner = find_assigned_controller(pool, pool->setup.group[i].group);
 
         pool->member[i]->wanted = owner != NULL && strcmp(owner, pool->self) == 0;
     }
 }
 
-/* ---- Lost ---------------------------------------------------------------------------------- */
-
-/* Its controller ends, and its last records come. */
-static void pool_let_go(struct pool_member *member, enum pool_has has, const char *why)
+/* Stops managing a group. Its controller is freed, which submits its last records. */
+static void stop_managing_group(
+    struct pool_member *member, enum pool_assignment has, const char *why)
 {
     struct pool *pool = member->pool;
 
@@ -168,112 +164,106 @@ static void pool_let_go(struct pool_member *member, enum pool_has has, const cha
     pool->setup.lost(pool->setup.arg, member->index, why);
 }
 
-void pool_lose(struct pool_member *member, const char *why)
-{
-    char text[GROUP_TEXT_MAX + 64];
-
-    snprintf(text, sizeof text, "not watched here any more: %s", why);
-    pool_say(member->pool, WORLD_WARNING, member, text);
-    pool_let_go(member, POOL_OTHERS, why);
-    replicate_end(member);
-}
-
-static void lose_all(struct pool *pool, const char *why)
+static void stop_managing_all_groups(struct pool *pool, const char *why)
 {
     int i;
 
     for (i = 0; i < pool->setup.n_groups; i++) {
         if (pool->member[i]->has == POOL_OURS) {
-            pool_let_go(pool->member[i], POOL_OTHERS, why);
+            stop_managing_group(pool->member[i], POOL_OTHERS, why);
         }
         replicate_end(pool->member[i]);
     }
 }
 
-/* ---- Given --------------------------------------------------------------------------------- */
-
-/* Without an answer it is asked again: nobody could take the group while our name stands there. */
-static void given(void *arg, uint64_t request, const struct world_result *result)
+/* An unanswered release of a group is retried: until then no other controller can acquire it. */
+static void on_group_released(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool_member *member = arg;
 
     (void)request;
     member->request = 0;
-    member->has = result->outcome == WORLD_UNKNOWN ? POOL_GIVING : POOL_OTHERS;
+    member->has = result->outcome == WORLD_UNKNOWN ? POOL_RELEASING : POOL_OTHERS;
 }
 
-/* Not before the store has all that the next one is to know. */
-static void ask_to_give(struct pool_member *member)
+/* Releases the group, but only once the store has its complete state for the next controller. */
+static void release_group_if_state_saved(struct pool_member *member)
 {
     struct pool *pool = member->pool;
 
     if (replicate_is_done(member) && member->request == 0) {
         replicate_end(member);
-        member->request =
-            pool_ask(pool, WORLD_POOL_GIVE, member, NULL, pool->setup.renew_ms, given, member);
+        member->request = pool_send_etcd_request(
+            pool, WORLD_POOL_RELEASE, member, NULL, pool->setup.renew_ms, on_group_released,
+            member);
     }
 }
 
-void pool_kept(struct pool_member *member)
+void pool_continue_release_after_save(struct pool_member *member)
 {
-    if (member->has == POOL_GIVING && member->pool->ended == NULL) {
-        ask_to_give(member);
+    if (member->has == POOL_RELEASING && member->pool->ended == NULL) {
+        release_group_if_state_saved(member);
     }
 }
 
-void pool_not_kept(struct pool_member *member, const char *why)
+void pool_drop_group_after_refused_save(struct pool_member *member, const char *why)
 {
+    char text[GROUP_TEXT_MAX + 64];
+
     if (member->has == POOL_OURS) {
-        pool_lose(member, why);
+        snprintf(text, sizeof text, "this controller no longer manages the group: %s", why);
+        log_controller_pool_message(member->pool, WORLD_WARNING, member, text);
+        stop_managing_group(member, POOL_OTHERS, why);
+        replicate_end(member);
         return;
     }
     replicate_end(member);
     member->has = POOL_OTHERS;
 }
 
-static void pool_give(struct pool_member *member)
+static void begin_group_release(struct pool_member *member)
 {
     struct pool *pool = member->pool;
     char why[GROUP_TEXT_MAX];
 
-    snprintf(why, sizeof why, "%s has it from now on", whose(pool, pool_group_of(member)->group));
-    pool_say(pool, WORLD_INFO, member, why);
-    pool->gives++;
-    pool_let_go(member, POOL_GIVING, why);
-    ask_to_give(member);
+    snprintf(
+        why, sizeof why, "controller %s takes over the group",
+        find_assigned_controller(pool, pool_get_group_config(member)->group));
+    log_controller_pool_message(pool, WORLD_INFO, member, why);
+    stop_managing_group(member, POOL_RELEASING, why);
+    release_group_if_state_saved(member);
 }
 
-static void give_what_is_others(struct pool *pool)
+static void release_reassigned_groups(struct pool *pool)
 {
-    int most = (int)(POOL_GIVES_MAX * pool->setup.renew_ms / 1000) + 1, i;
+    int most = (int)(POOL_RELEASES_MAX * pool->setup.renew_ms / 1000) + 1, released = 0, i;
 
-    pool->gives = 0;
-    for (i = 0; i < pool->setup.n_groups && pool->gives < most; i++) {
+    for (i = 0; i < pool->setup.n_groups && released < most; i++) {
         struct pool_member *member = pool->member[i];
 
-        if (member->has == POOL_GIVING) {
-            ask_to_give(member);
+        if (member->has == POOL_RELEASING) {
+            release_group_if_state_saved(member);
         } else if (
             member->has == POOL_OURS && !member->wanted && replicate_is_done(member) &&
             !pool->setup.busy(pool->setup.arg, i)) {
-            pool_give(member);
+            begin_group_release(member);
+            released++;
         }
     }
 }
 
-/* ---- Taken --------------------------------------------------------------------------------- */
-
-static void on_retry(void *arg, uint64_t request, const struct world_result *result)
+static void on_group_acquire_retry_timer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->retry = 0;
-    take_more(pool);
+    acquire_assigned_groups(pool);
 }
 
-static void took(void *arg, uint64_t request, const struct world_result *result)
+static void on_group_acquire_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool_member *member = arg;
     struct pool *pool = member->pool;
@@ -282,54 +272,54 @@ static void took(void *arg, uint64_t request, const struct world_result *result)
     member->request = 0;
     member->has = POOL_OTHERS;
     member->again_ms = pool_now_ms(pool) + POOL_REFUSED_MS;
-    pool->n_taking--;
+    pool->n_acquiring--;
     if (result->outcome == WORLD_OK && pool->proven) {
         member->has = POOL_OURS;
         pool->n_here++;
         replicate_begin(member, result->out, result->value);
     }
-    take_more(pool);
+    acquire_assigned_groups(pool);
 }
 
-static bool is_to_be_taken(const struct pool_member *member, int64_t now)
+static bool should_acquire_group(const struct pool_member *member, int64_t now)
 {
     return member->wanted && member->has == POOL_OTHERS && member->again_ms <= now;
 }
 
-static void take_more(struct pool *pool)
+static void acquire_assigned_groups(struct pool *pool)
 {
     int64_t now = pool_now_ms(pool);
     bool later = false;
     int i;
 
-    for (i = 0; i < pool->setup.n_groups && pool->n_taking < POOL_TAKES_MAX && pool->proven; i++) {
+    for (i = 0; i < pool->setup.n_groups && pool->n_acquiring < POOL_ACQUIRES_MAX && pool->proven;
+         i++) {
         struct pool_member *member = pool->member[pool->next];
 
         pool->next = (pool->next + 1) % pool->setup.n_groups;
-        if (is_to_be_taken(member, now)) {
-            member->has = POOL_TAKING;
-            pool->n_taking++;
-            member->request =
-                pool_ask(pool, WORLD_POOL_TAKE, member, NULL, pool->setup.renew_ms, took, member);
+        if (should_acquire_group(member, now)) {
+            member->has = POOL_ACQUIRING;
+            pool->n_acquiring++;
+            member->request = pool_send_etcd_request(
+                pool, WORLD_POOL_ACQUIRE, member, NULL, pool->setup.renew_ms,
+                on_group_acquire_reply, member);
         }
-        later = later || is_to_be_taken(member, INT64_MAX);
+        later = later || should_acquire_group(member, INT64_MAX);
     }
     if (later && pool->retry == 0) {
-        pool->retry = pool_sleep(pool, POOL_REFUSED_MS, on_retry, pool);
+        pool->retry = pool_start_timer(pool, POOL_REFUSED_MS, on_group_acquire_retry_timer, pool);
     }
 }
 
-/* ---- The lease ----------------------------------------------------------------------------- */
-
-static int64_t stop_at_ms(const struct pool *pool, int64_t sent_ms)
+static int64_t controller_lease_deadline_ms(const struct pool *pool, int64_t sent_ms)
 {
     return sent_ms + pool->setup.ttl_ms - pool->setup.stop_ms;
 }
 
-/* The machine has stood still, and `on_lease_end` is due: others may have the groups by now. */
-static bool is_overdue(const struct pool *pool)
+/* Returns true if the lease ran out while the process was stalled, before its timer could fire. */
+static bool is_controller_lease_overdue(const struct pool *pool)
 {
-    return pool->proven && pool_now_ms(pool) >= stop_at_ms(pool, pool->good_ms);
+    return pool->proven && pool_now_ms(pool) >= controller_lease_deadline_ms(pool, pool->good_ms);
 }
 
 static void ignore_result(void *arg, uint64_t request, const struct world_result *result)
@@ -339,84 +329,90 @@ static void ignore_result(void *arg, uint64_t request, const struct world_result
     (void)result;
 }
 
-/* Answers that waited meanwhile may come before `on_lease_end`, and a step would go on by them.
- * What it asks for is not made, and its controller ends without an answer. */
-static uint64_t start_unless_overdue(
+/* Drops a group's requests once the lease is overdue. After a stall, queued replies may be
+ * handled before on_controller_lease_deadline and advance a step. The group's controller is freed
+ * without getting a result. */
+static uint64_t start_request_if_lease_valid(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct pool *pool = (struct pool *)world;
 
-    return request->group != NULL && is_overdue(pool)
-               ? pool_sleep(pool, request->timeout_ms, ignore_result, NULL)
-               : world_start(pool_behind(pool), request, done, arg);
+    return request->group != NULL && is_controller_lease_overdue(pool)
+               ? pool_start_timer(pool, request->timeout_ms, ignore_result, NULL)
+               : world_start_io_request(pool_underlying_io_interface(pool), request, done, arg);
 }
 
-static void due(void *arg, uint64_t request, const struct world_result *result)
+static void on_controller_lease_renew_timer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->pause = 0;
-    renew(pool);
+    renew_controller_lease(pool);
 }
 
-static void renew_later(struct pool *pool)
+static void schedule_controller_lease_renewal(struct pool *pool)
 {
-    pool->pause =
-        pool_sleep(pool, pool->sent_ms + pool->setup.renew_ms - pool_now_ms(pool), due, pool);
+    pool->pause = pool_start_timer(
+        pool, pool->sent_ms + pool->setup.renew_ms - pool_now_ms(pool),
+        on_controller_lease_renew_timer, pool);
 }
 
-static void left(void *arg, uint64_t request, const struct world_result *result)
+static void on_old_lease_revoked(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->renewal = 0;
-    renew_later(pool);
+    schedule_controller_lease_renewal(pool);
 }
 
-static void leave(void *arg, uint64_t request, const struct world_result *result)
+static void on_lease_revoke_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->pause = 0;
-    pool->renewal = pool_ask(pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, left, pool);
+    pool->renewal = pool_send_etcd_request(
+        pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_old_lease_revoked, pool);
 }
 
-/* The store may think that the lease lives, and that groups are ours which are another one's by
- * now: a new lease begins without any. The old one is ended once what was under way on the nodes
- * has had the time to end, too. */
-static void not_proven(struct pool *pool, const char *why)
+/* Gives up all groups when the lease can't be proven. The store may still hold the lease, with
+ * groups that others have taken over, so it is replaced with a new one. The old lease is revoked
+ * after stop_ms, when commands that were running on the nodes have ended. */
+static void abandon_controller_lease(struct pool *pool, const char *why)
 {
     char text[GROUP_TEXT_MAX + 96];
 
     pool->proven = false;
-    pool_stop(pool, &pool->end);
-    pool_stop(pool, &pool->pause);
-    pool_stop(pool, &pool->renewal);
-    pool->pause = pool_sleep(pool, pool->setup.stop_ms, leave, pool);
+    pool_cancel_request(pool, &pool->end);
+    pool_cancel_request(pool, &pool->pause);
+    pool_cancel_request(pool, &pool->renewal);
+    pool->pause = pool_start_timer(pool, pool->setup.stop_ms, on_lease_revoke_timer, pool);
     snprintf(
-        text, sizeof text, "%d group(s) not watched here any more, for others to take: %s",
-        pool->n_here, why);
-    pool_say(pool, pool->n_here > 0 ? WORLD_ALERT : WORLD_WARNING, NULL, text);
-    lose_all(pool, why);
+        text, sizeof text,
+        "this controller has given up its %d group(s), for others to take over: %s", pool->n_here,
+        why);
+    log_controller_pool_message(pool, pool->n_here > 0 ? WORLD_ALERT : WORLD_WARNING, NULL, text);
+    stop_managing_all_groups(pool, why);
 }
 
-static void on_lease_end(void *arg, uint64_t request, const struct world_result *result)
+static void on_controller_lease_deadline(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->end = 0;
-    not_proven(pool, pool->why[0] != '\0' ? pool->why : "the store does not answer");
+    abandon_controller_lease(pool, pool->why[0] != '\0' ? pool->why : "etcd does not answer");
 }
 
-static void renewed_in_time(struct pool *pool, const char *names)
+static void handle_controller_lease_renewed(struct pool *pool, const char *names)
 {
     char text[128];
     int before = pool->n_names;
@@ -425,114 +421,119 @@ static void renewed_in_time(struct pool *pool, const char *names)
     pool->good_ms = pool->sent_ms;
     pool->why[0] = '\0';
     pool->silent = false;
-    pool_stop(pool, &pool->end);
-    pool->end =
-        pool_sleep(pool, stop_at_ms(pool, pool->good_ms) - pool_now_ms(pool), on_lease_end, pool);
-    read_names(pool, names);
+    pool_cancel_request(pool, &pool->end);
+    pool->end = pool_start_timer(
+        pool, controller_lease_deadline_ms(pool, pool->good_ms) - pool_now_ms(pool),
+        on_controller_lease_deadline, pool);
+    parse_controllers_and_assign_groups(pool, names);
     if (before != pool->n_names) {
         snprintf(
             text, sizeof text, "%d controller(s) share %d group(s)", pool->n_names,
             pool->setup.n_groups);
-        pool_say(pool, WORLD_INFO, NULL, text);
+        log_controller_pool_message(pool, WORLD_INFO, NULL, text);
     }
-    give_what_is_others(pool);
-    take_more(pool);
+    release_reassigned_groups(pool);
+    acquire_assigned_groups(pool);
 }
 
-static void not_renewed(struct pool *pool, const char *why)
+static void handle_lease_renewal_error(struct pool *pool, const char *why)
 {
     char text[GROUP_TEXT_MAX + 32];
 
     snprintf(pool->why, sizeof pool->why, "%s", why);
     if (!pool->silent) {
         pool->silent = true;
-        snprintf(text, sizeof text, "the lease is not renewed: %s", pool->why);
-        pool_say(pool, WORLD_WARNING, NULL, text);
+        snprintf(text, sizeof text, "this controller's etcd lease is not renewed: %s", pool->why);
+        log_controller_pool_message(pool, WORLD_WARNING, NULL, text);
     }
 }
 
-static void renewed(void *arg, uint64_t request, const struct world_result *result)
+static void on_controller_lease_renew_reply(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
-    /* The machine may have stood still since it was sent. */
-    bool in_time = pool_now_ms(pool) < stop_at_ms(pool, pool->sent_ms) && !is_overdue(pool);
+    /* The machine may have stalled since the renewal was sent. */
+    bool in_time = pool_now_ms(pool) < controller_lease_deadline_ms(pool, pool->sent_ms) &&
+                   !is_controller_lease_overdue(pool);
 
     (void)request;
     pool->renewal = 0;
-    renew_later(pool);
+    schedule_controller_lease_renewal(pool);
     if (result->outcome == WORLD_OK && in_time) {
-        renewed_in_time(pool, result->out);
+        handle_controller_lease_renewed(pool, result->out);
         return;
     }
-    not_renewed(pool, result->outcome == WORLD_OK ? "it was renewed too late" : result->detail);
+    handle_lease_renewal_error(
+        pool, result->outcome == WORLD_OK ? "etcd's reply to the lease renewal came too late"
+                                          : result->detail);
     if (result->outcome == WORLD_FAIL && pool->proven) {
-        not_proven(pool, result->detail);
+        abandon_controller_lease(pool, result->detail);
     }
 }
 
-static void renew(struct pool *pool)
+static void renew_controller_lease(struct pool *pool)
 {
     pool->sent_ms = pool_now_ms(pool);
-    pool->renewal =
-        pool_ask(pool, WORLD_POOL_RENEW, NULL, pool->groups, pool->setup.renew_ms, renewed, pool);
+    pool->renewal = pool_send_etcd_request(
+        pool, WORLD_POOL_RENEW, NULL, pool->groups, pool->setup.renew_ms,
+        on_controller_lease_renew_reply, pool);
 }
 
-/* ---- Life ---------------------------------------------------------------------------------- */
-
-void pool_grow(struct pool *pool, const struct site *group, int n_groups)
+void controller_pool_add_groups(struct pool *pool, const struct site *group, int n_groups)
 {
     pool->member =
         memory_resize((void *)pool->member, ((size_t)n_groups + 1) * sizeof(struct pool_member *));
     for (int i = pool->setup.n_groups; i < n_groups; i++) {
-        pool->member[i] = memory_zeroed(1, sizeof(struct pool_member));
+        pool->member[i] = memory_calloc(1, sizeof(struct pool_member));
         pool->member[i]->pool = pool;
         pool->member[i]->index = i;
     }
     pool->setup.group = group;
     pool->setup.n_groups = n_groups;
-    sum_groups(pool);
+    hash_group_names(pool);
 }
 
-struct pool *pool_new(const struct pool_setup *setup)
+struct pool *controller_pool_new(const struct pool_setup *setup)
 {
-    struct pool *pool = memory_zeroed(1, sizeof *pool);
+    struct pool *pool = memory_calloc(1, sizeof *pool);
 
     pool->client = lease_client_new(setup->world, setup->self, 0);
-    world_proxy_init(&pool->front, lease_client_world(pool->client));
-    pool->front.ops.start = start_unless_overdue;
-    pool->front.ops.record = replicate_record;
+    world_proxy_init(&pool->front, lease_client_get_io_interface(pool->client));
+    pool->front.ops.start = start_request_if_lease_valid;
+    pool->front.ops.record = replicate_journal_records;
     pool->setup = *setup;
     snprintf(pool->self, sizeof pool->self, "%s", setup->self);
     pool->setup.n_groups = 0;
-    pool_grow(pool, setup->group, setup->n_groups);
-    renew(pool);
+    controller_pool_add_groups(pool, setup->group, setup->n_groups);
+    renew_controller_lease(pool);
     return pool;
 }
 
-static void stop_all(struct pool *pool)
+static void cancel_etcd_requests_and_timers(struct pool *pool)
 {
     int i;
 
-    pool_stop(pool, &pool->renewal);
-    pool_stop(pool, &pool->pause);
-    pool_stop(pool, &pool->end);
-    pool_stop(pool, &pool->retry);
+    pool_cancel_request(pool, &pool->renewal);
+    pool_cancel_request(pool, &pool->pause);
+    pool_cancel_request(pool, &pool->end);
+    pool_cancel_request(pool, &pool->retry);
     for (i = 0; i < pool->setup.n_groups; i++) {
-        pool_stop(pool, &pool->member[i]->request);
+        pool_cancel_request(pool, &pool->member[i]->request);
     }
 }
 
-void pool_free(struct pool *pool)
+void controller_pool_free(struct pool *pool)
 {
     int i;
 
     if (pool == NULL) {
         return;
     }
-    stop_all(pool);
+    cancel_etcd_requests_and_timers(pool);
     for (i = 0; i < pool->setup.n_groups; i++) {
         pool->member[i]->has = POOL_OTHERS;
-        replicate_end(pool->member[i]); /* the journal has written all, and whoever waits is told */
+        /* the journal is already flushed; this runs the callbacks of pending writes */
+        replicate_end(pool->member[i]);
     }
     lease_client_free(pool->client);
     for (i = 0; i < pool->setup.n_groups; i++) {
@@ -542,7 +543,8 @@ void pool_free(struct pool *pool)
     memory_free(pool);
 }
 
-static void on_pool_ended(void *arg, uint64_t request, const struct world_result *result)
+static void on_lease_revoked_at_shutdown(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
@@ -552,7 +554,7 @@ static void on_pool_ended(void *arg, uint64_t request, const struct world_result
     pool->ended(pool->ended_arg);
 }
 
-static bool all_is_kept(const struct pool *pool)
+static bool is_state_of_all_groups_saved(const struct pool *pool)
 {
     int i = 0;
 
@@ -562,57 +564,60 @@ static bool all_is_kept(const struct pool *pool)
     return i == pool->setup.n_groups;
 }
 
-static void on_pool_pause_over(void *arg, uint64_t request, const struct world_result *result)
+static void on_shutdown_poll_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool *pool = arg;
 
     (void)request;
     (void)result;
     pool->pause = 0;
-    if (!all_is_kept(pool) && pool_now_ms(pool) < pool->end_at_ms) {
-        pool->pause = pool_sleep(pool, END_LOOK_MS, on_pool_pause_over, pool);
+    if (!is_state_of_all_groups_saved(pool) && pool_now_ms(pool) < pool->end_at_ms) {
+        pool->pause = pool_start_timer(pool, END_POLL_MS, on_shutdown_poll_timer, pool);
         return;
     }
-    pool->renewal = pool_ask(pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_pool_ended, pool);
+    pool->renewal = pool_send_etcd_request(
+        pool, WORLD_POOL_END, NULL, NULL, END_TIMEOUT_MS, on_lease_revoked_at_shutdown, pool);
 }
 
-void pool_end(struct pool *pool, void (*done)(void *arg), void *arg)
+void controller_pool_shut_down(struct pool *pool, void (*done)(void *arg), void *arg)
 {
-    bool busy = false; /* then a node may be at it still */
+    bool busy = false; /* a command may still be running on a node */
     int i;
 
     pool->proven = false;
     pool->ended = done;
     pool->ended_arg = arg;
-    stop_all(pool);
+    cancel_etcd_requests_and_timers(pool);
     for (i = 0; i < pool->setup.n_groups; i++) {
         if (pool->member[i]->has == POOL_OURS) {
             busy = busy || pool->setup.busy(pool->setup.arg, i);
-            pool_let_go(pool->member[i], POOL_GIVING, "this controller is shutting down");
+            stop_managing_group(
+                pool->member[i], POOL_RELEASING, "this controller is shutting down");
         }
     }
-    pool->end_at_ms = pool_now_ms(pool) + END_KEPT_MS;
-    pool->pause = pool_sleep(pool, busy ? pool->setup.stop_ms : 0, on_pool_pause_over, pool);
+    pool->end_at_ms = pool_now_ms(pool) + END_SAVE_MS;
+    pool->pause =
+        pool_start_timer(pool, busy ? pool->setup.stop_ms : 0, on_shutdown_poll_timer, pool);
 }
 
-/* ---- Questions ----------------------------------------------------------------------------- */
-
-struct world *pool_world(struct pool *pool)
+struct world *controller_pool_io_interface(struct pool *pool)
 {
     return &pool->front.world;
 }
 
-void pool_look(const struct pool *pool, struct pool_state *state)
+void controller_pool_get_state(const struct pool *pool, struct pool_state *state)
 {
-    *state = (struct pool_state){.n_controllers = pool->n_names,
-                                 .n_groups = pool->setup.n_groups,
-                                 .n_here = pool->n_here,
-                                 .proven_ms = pool->proven ? stop_at_ms(pool, pool->good_ms) : 0,
-                                 .other = pool->other,
-                                 .why = pool->why};
+    *state = (struct pool_state){
+        .n_controllers = pool->n_names,
+        .n_groups = pool->setup.n_groups,
+        .n_here = pool->n_here,
+        .proven_ms = pool->proven ? controller_lease_deadline_ms(pool, pool->good_ms) : 0,
+        .other = pool->other,
+        .why = pool->why};
 }
 
-uint64_t pool_digest(const struct pool *pool, const struct lease_names *names, uint64_t hash)
+uint64_t controller_pool_hash_state(
+    const struct pool *pool, const struct lease_names *names, uint64_t hash)
 {
     hash = hash_mix(hash, (uint64_t)pool->n_names << 1 | pool->proven);
     for (int i = 0; i < pool->setup.n_groups; i++) {
@@ -624,27 +629,35 @@ uint64_t pool_digest(const struct pool *pool, const struct lease_names *names, u
         hash = hash_mix(hash, (uint64_t)(rest_ms > 0 ? rest_ms : 0));
         hash = hash_mix(hash, names->revision(names->arg, member->revision));
     }
-    return lease_client_digest(pool->client, names, hash);
+    return lease_client_hash_state(pool->client, names, hash);
 }
 
-const char *pool_self(const struct pool *pool)
+const char *pool_own_controller_name(const struct pool *pool)
 {
     return pool->self;
 }
 
-const char *pool_controller(const struct pool *pool, int i)
+const char *pool_controller_name(const struct pool *pool, int i)
 {
     return pool->name[i];
 }
 
-const char *pool_whose(const struct pool *pool, const char *group)
+struct pool_member *pool_find_group_by_name(const struct pool *pool, const char *group)
 {
     int i;
 
     for (i = 0; i < pool->setup.n_groups; i++) {
         if (strcmp(pool->setup.group[i].group, group) == 0) {
-            return pool->n_names > 0 ? whose(pool, group) : "";
+            return pool->member[i];
         }
     }
     return NULL;
+}
+
+const char *pool_assigned_controller(const struct pool *pool, const char *group)
+{
+    if (pool_find_group_by_name(pool, group) == NULL) {
+        return NULL;
+    }
+    return pool->n_names > 0 ? find_assigned_controller(pool, group) : "";
 }

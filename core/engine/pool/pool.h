@@ -1,21 +1,21 @@
-/* Several controllers share the groups of one configuration.
+/* A pool of controllers that share the groups of one configuration.
  *
- * Each has a lease in the store, and each group belongs to one of those that are there: which one,
- * all work out in the same way, from the names alone (rendezvous hashing), so that nobody has to
- * decide it, and one that comes or goes moves no group between the others. A controller
+ * Each controller has a lease in the store. Every controller assigns each group to one of the
+ * registered controllers by rendezvous hashing of the names. So no coordinator is needed, and a
+ * controller that joins or leaves moves no groups between the others. A controller
  *
- *   takes   a group that is its own by that, once nobody has it,
- *   gives   one that is another's now, when nothing is under way there,
- *   loses   all as soon as it can't prove its lease any more, before the store ends that.
+ *   acquires  a group that is assigned to it, once no other controller has that group,
+ *   releases  a group that is now assigned to another, once the group is idle,
+ *   loses     all groups as soon as it can't prove its lease, before the store expires the
+ *   lease.
  *
- * What the next one has to know (who owns the group with which epoch, what was under way) is kept
- * in the store: a record counts as written when the journal has it and the store too, in a
- * transaction that only who has the group can make. Since a step waits for its record, a controller
- * that was stopped or cut off, and does not know yet that others have its groups, begins no step
- * there; and one that was under way gives no further command.
+ * The state that the next controller needs (owner, epoch, move in progress) is saved in the
+ * store. A record counts as written once both the journal and the store have it, and only the
+ * group's controller can commit that transaction. Steps wait for their records, so a stalled or
+ * partitioned controller that has lost its groups starts no step and sends no further command.
  *
- * Knows no libevent and no socket: the store is behind the door (engine/world.h, WORLD_POOL).
- */
+ * This module uses neither libevent nor sockets; it reaches the store through WORLD_POOL
+ * requests. */
 #ifndef BATON_ENGINE_POOL_POOL_H
 #define BATON_ENGINE_POOL_POOL_H
 
@@ -23,73 +23,76 @@
 #include "engine/group/memory.h"
 #include "engine/lease/protocol/client.h"
 
-#define POOL_TAKES_MAX  16   /* at once */
-#define POOL_GIVES_MAX  16   /* each second: not more than another one can take */
-#define POOL_REFUSED_MS 1000 /* until a group that somebody still has is asked for again */
+#define POOL_ACQUIRES_MAX 16   /* maximum number of groups that are being acquired at once */
+#define POOL_RELEASES_MAX 16   /* groups released per second; no more than can be acquired */
+#define POOL_REFUSED_MS   1000 /* retry interval for acquiring a group that is not free yet */
 
 struct pool;
 
-/* The group is this one's: watch it. `memory` is what the last one kept; where nobody did (`known`
- * false) it is to be filled with what is known here. Numbers of records and plans may be raised. */
-typedef void pool_took_fn(void *arg, int group, bool known, struct group_memory *memory);
-/* For a pool_took_fn: `own` is what the journal here says. What the store has kept counts, but the
- * numbers of records and plans go on from both. */
-void pool_go_on_from(struct group_memory *memory, const struct group_memory *own);
-/* It is not any more: its controller has to be gone when this returns. */
+/* Called when this controller acquires a group. `memory` is the saved state; if there is none
+ * (`known` is false), the callback fills it from the journal. It may raise record and move
+ * numbers. */
+typedef void pool_acquired_fn(void *arg, int group, bool known, struct group_memory *memory);
+/* Raises the journal record and move numbers of a group's saved state `memory` to at least those of
+ * the local journal's state `own`. For use in a pool_acquired_fn. */
+void pool_keep_highest_record_and_move_id(
+    struct group_memory *memory, const struct group_memory *own);
+/* Called when this controller loses a group. The callback must free the group's controller. */
 typedef void pool_lost_fn(void *arg, int group, const char *why);
-/* Is something under way there, so that it can't be given now? */
+/* Returns true if the group has an operation in progress, and so can't be released now. */
 typedef bool pool_busy_fn(void *arg, int group);
 
 struct pool_setup {
     struct world *world;      /* borrowed */
-    const char *self;         /* this one's name; borrowed, like the groups */
-    int64_t ttl_ms, renew_ms; /* of the lease */
-    int64_t stop_ms;          /* so long before its end all groups are lost */
-    const char *first;        /* NULL; for the simulator: who has all groups while it is there */
+    const char *self;         /* this controller's name; borrowed, like the groups */
+    int64_t ttl_ms, renew_ms; /* TTL and renewal interval of the lease */
+    int64_t stop_ms;          /* groups are given up this long before the lease expires */
+    const char *first;        /* NULL, except in the simulator: this controller gets all groups */
     int n_groups;
     const struct site *group;
-    pool_took_fn *took;
+    pool_acquired_fn *on_acquired;
     pool_lost_fn *lost;
     pool_busy_fn *busy;
     void *arg;
 };
 
-struct pool *pool_new(const struct pool_setup *setup);
+struct pool *controller_pool_new(const struct pool_setup *setup);
 
-/* Replace the borrowed groups after a reload: first the old ones in their old order, then any new
- * ones. Those are shared out from the next renewal on; no old one changes hands. */
-void pool_grow(struct pool *pool, const struct site *group, int n_groups);
+/* Replaces the borrowed groups after a reload: first the old ones in their old order, then any new
+ * ones. New groups are assigned from the next renewal on; old ones keep their controllers. */
+void controller_pool_add_groups(struct pool *pool, const struct site *group, int n_groups);
 
-/* After the controllers and the journal. Nobody is told that groups are lost. NULL is fine. */
-void pool_free(struct pool *pool);
+/* Frees the controller pool (may be NULL), after its controllers and the journal; no callbacks. */
+void controller_pool_free(struct pool *pool);
 
-/* The world that the groups' controllers get. */
-struct world *pool_world(struct pool *pool);
+/* Returns the I/O interface that the controllers of the shared groups must use. */
+struct world *controller_pool_io_interface(struct pool *pool);
 
-/* Lose all groups and end the lease, so that others take them: as soon as the store has the last
- * records, after 2 s at most, and where something was under way after `stop_ms`. `done` is called
- * when the store has answered, or does not; then nothing goes on but pool_free. */
-void pool_end(struct pool *pool, void (*done)(void *arg), void *arg);
+/* Gives up all groups and revokes the lease, so that other controllers take over. Waits up to 2 s
+ * for the state to be saved, and for `stop_ms` if a group was busy. Calls `done` when the store has
+ * replied or timed out; after that, only controller_pool_free may be called. */
+void controller_pool_shut_down(struct pool *pool, void (*done)(void *arg), void *arg);
 
 struct pool_state {
-    int n_controllers; /* that are there, this one included; 0: the store has not said yet */
+    int n_controllers; /* registered controllers, including this one; 0: not known yet */
     int n_groups, n_here;
-    int64_t proven_ms; /* until then this one may have groups; of the world's clock. 0: not now */
-    const char *other; /* a controller with other groups, so that some may be nobody's; "" */
-    const char *why;   /* why it has none, or what went wrong last; "" */
+    int64_t proven_ms; /* monotonic time until which the lease is surely valid; 0: it is not */
+    const char *other; /* a controller with different groups, so some may be unmanaged; or "" */
+    const char *why;   /* why this controller has no groups, or the last error; or "" */
 };
-void pool_look(const struct pool *pool, struct pool_state *state);
+void controller_pool_get_state(const struct pool *pool, struct pool_state *state);
 
-/* For the explorer: `hash` with all that decides what it does next. */
-uint64_t pool_digest(const struct pool *pool, const struct lease_names *names, uint64_t hash);
+/* Mixes all state that determines the controller pool's behaviour into the simulator's `hash`. */
+uint64_t controller_pool_hash_state(
+    const struct pool *pool, const struct lease_names *names, uint64_t hash);
 
-const char *pool_self(const struct pool *pool);
+const char *pool_own_controller_name(const struct pool *pool);
 
-/* Who is there, 0 to n_controllers - 1, in the order of their names. */
-const char *pool_controller(const struct pool *pool, int i);
+/* Returns the name of registered controller `i` (0 to n_controllers - 1), sorted by name. */
+const char *pool_controller_name(const struct pool *pool, int i);
 
-/* Whose is the group, by the names that are there? "": nobody is known to be there. NULL: there is
- * none of that name. */
-const char *pool_whose(const struct pool *pool, const char *group);
+/* Returns the name of the controller to which the group is assigned; "" if no controller is known
+ * to be registered, NULL if there is no such group. */
+const char *pool_assigned_controller(const struct pool *pool, const char *group);
 
 #endif

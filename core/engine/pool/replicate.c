@@ -1,5 +1,5 @@
-/* Records on their way to two places: the journal of this controller, and the store, where the next
- * one finds what they say. Done is what both have. */
+/* Writes records to this controller's journal, and the resulting group state to etcd for the next
+ * controller. A write completes only when both have succeeded. */
 #include "internal.h"
 
 #include "base/memory.h"
@@ -7,20 +7,18 @@
 #include <string.h>
 #include <utlist.h>
 
-#define KEEP_TIMEOUT_MS 2000
-#define KEEP_AGAIN_MS   100
+#define SAVE_TIMEOUT_MS 2000
+#define SAVE_RETRY_MS   100
 
-static void keep_member_memory(struct pool_member *member);
+static void save_group_state_to_etcd(struct pool_member *member);
 
-static bool keep_is_open(const struct pool_member *member)
+static bool is_replicating_group_state(const struct pool_member *member)
 {
     return member->memory != NULL;
 }
 
-/* ---- Both have it -------------------------------------------------------------------------- */
-
-/* In the order of the calls. What is told may bring new records. */
-static void settle(struct pool_member *member)
+/* Runs the callbacks of finished journal writes, in order. A callback may submit new records. */
+static void run_callbacks_of_finished_writes(struct pool_member *member)
 {
     struct pool_job *job;
 
@@ -28,14 +26,14 @@ static void settle(struct pool_member *member)
         struct pool_job ended = *job;
         bool waits = job->written && job->seq > member->seq;
 
-        if (waits && keep_is_open(member)) {
+        if (waits && is_replicating_group_state(member)) {
             return;
         }
         if (waits) {
             ended.refused = true;
             baton_fail(
-                &ended.error, BATON_REFUSED, "group %s is another controller's now",
-                pool_group_of(member)->group);
+                &ended.error, BATON_REFUSED, "group %s now belongs to another controller",
+                pool_get_group_config(member)->group);
         }
         DL_DELETE(member->jobs, job);
         memory_free(job);
@@ -43,63 +41,67 @@ static void settle(struct pool_member *member)
     }
 }
 
-/* ---- The store ----------------------------------------------------------------------------- */
-
-static void try_again(void *arg, uint64_t request, const struct world_result *result)
+static void on_state_save_retry_timer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool_member *member = arg;
 
     (void)request;
     (void)result;
-    member->keeping = 0;
-    keep_member_memory(member);
+    member->save_request = 0;
+    save_group_state_to_etcd(member);
 }
 
-static void kept(void *arg, uint64_t request, const struct world_result *result)
+static void on_group_state_save_reply(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct pool_member *member = arg;
 
     (void)request;
-    member->keeping = 0;
+    member->save_request = 0;
     if (result->outcome == WORLD_FAIL) {
-        pool_not_kept(member, result->detail);
+        pool_drop_group_after_refused_save(member, result->detail);
         return;
     }
-    if (result->outcome == WORLD_UNKNOWN) { /* it may be there all the same: the same text again */
-        member->keeping = pool_sleep(member->pool, KEEP_AGAIN_MS, try_again, member);
+    if (result->outcome == WORLD_UNKNOWN) { /* the write may have succeeded: resend the same text */
+        member->save_request =
+            pool_start_timer(member->pool, SAVE_RETRY_MS, on_state_save_retry_timer, member);
         return;
     }
     member->revision = result->value;
     member->seq = member->text_seq;
     memory_free(member->text);
     member->text = NULL;
-    settle(member);
-    keep_member_memory(member);
+    run_callbacks_of_finished_writes(member);
+    save_group_state_to_etcd(member);
     if (replicate_is_done(member)) {
-        pool_kept(member);
+        pool_continue_release_after_save(member);
     }
 }
 
-static void keep_member_memory(struct pool_member *member)
+static void save_group_state_to_etcd(struct pool_member *member)
 {
-    if (!keep_is_open(member) || member->keeping != 0 || replicate_is_done(member)) {
+    if (!is_replicating_group_state(member) || member->save_request != 0 ||
+        replicate_is_done(member)) {
         return;
     }
     if (member->text == NULL) {
-        member->text = saved_state_write(member->memory, pool_group_of(member));
+        member->text = saved_state_to_json_text(member->memory, pool_get_group_config(member));
         member->text_seq = member->memory->seq_max;
     }
-    member->keeping = pool_ask(
-        member->pool, WORLD_POOL_KEEP, member, member->text, KEEP_TIMEOUT_MS, kept, member);
+    member->save_request = pool_send_etcd_request(
+        member->pool, WORLD_POOL_SAVE, member, member->text, SAVE_TIMEOUT_MS,
+        on_group_state_save_reply, member);
 }
 
 bool replicate_is_done(const struct pool_member *member)
 {
-    return !keep_is_open(member) ||
+    return !is_replicating_group_state(member) ||
            (member->text == NULL && member->memory->seq_max <= member->seq);
 }
 
-void pool_go_on_from(struct group_memory *memory, const struct group_memory *own)
+void pool_keep_highest_record_and_move_id(
+    struct group_memory *memory, const struct group_memory *own)
 {
     memory->seq_max = own->seq_max > memory->seq_max ? own->seq_max : memory->seq_max;
     memory->move_id_max =
@@ -111,20 +113,20 @@ void replicate_begin(struct pool_member *member, const char *text, int64_t revis
     const struct pool_setup *setup = &member->pool->setup;
     bool known = text[0] != '\0';
 
-    member->memory = memory_zeroed(1, sizeof *member->memory);
-    group_memory_init(member->memory);
+    member->memory = memory_calloc(1, sizeof *member->memory);
+    group_memory_init_empty(member->memory);
     if (known) {
-        saved_state_read(text, pool_group_of(member), member->memory);
+        saved_state_from_json_text(text, pool_get_group_config(member), member->memory);
     }
     member->revision = revision;
     member->seq = -1;
-    setup->took(setup->arg, member->index, known, member->memory);
-    keep_member_memory(member);
+    setup->on_acquired(setup->arg, member->index, known, member->memory);
+    save_group_state_to_etcd(member);
 }
 
 void replicate_end(struct pool_member *member)
 {
-    pool_stop(member->pool, &member->keeping);
+    pool_cancel_request(member->pool, &member->save_request);
     memory_free(member->text);
     member->text = NULL;
     if (member->memory != NULL) {
@@ -132,12 +134,10 @@ void replicate_end(struct pool_member *member)
     }
     memory_free(member->memory);
     member->memory = NULL;
-    settle(member);
+    run_callbacks_of_finished_writes(member);
 }
 
-/* ---- The journal --------------------------------------------------------------------------- */
-
-static void written(void *arg, int64_t seq, const struct baton_error *failed)
+static void on_journal_write_done(void *arg, int64_t seq, const struct baton_error *failed)
 {
     struct pool_job *job = arg;
 
@@ -147,44 +147,32 @@ static void written(void *arg, int64_t seq, const struct baton_error *failed)
     if (failed != NULL) {
         job->error = *failed;
     }
-    settle(job->member);
+    run_callbacks_of_finished_writes(job->member);
 }
 
-static struct pool_member *find_pool_member(struct pool *pool, const char *group)
-{
-    int i;
-
-    for (i = 0; i < pool->setup.n_groups; i++) {
-        if (strcmp(pool->setup.group[i].group, group) == 0) {
-            return pool->member[i];
-        }
-    }
-    return NULL;
-}
-
-void replicate_record(
+void replicate_journal_records(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
     struct pool *pool = (struct pool *)world;
-    struct world *behind = pool_behind(pool);
-    struct pool_member *member = find_pool_member(pool, group);
+    struct world *behind = pool_underlying_io_interface(pool);
+    struct pool_member *member = pool_find_group_by_name(pool, group);
     struct pool_job *job;
     int64_t wall_ms = behind->ops->wall_ms(behind);
     int i;
 
-    if (member == NULL || !keep_is_open(member) || count == 0) {
+    if (member == NULL || !is_replicating_group_state(member) || count == 0) {
         behind->ops->record(behind, group, names, records, count, done, arg);
         return;
     }
-    job = memory_zeroed(1, sizeof *job);
+    job = memory_calloc(1, sizeof *job);
     for (i = 0; i < count; i++) {
-        group_memory_take(member->memory, &records[i], wall_ms);
-        memory_set_text(&member->memory->start_record, records[i].start_record);
+        group_memory_replay_journal_record(member->memory, &records[i], wall_ms);
+        memory_replace_string(&member->memory->start_record, records[i].start_record);
     }
     *job = (struct pool_job){
         .member = member, .seq = records[count - 1].seq, .done = done, .arg = arg};
     DL_APPEND(member->jobs, job);
-    behind->ops->record(behind, group, names, records, count, written, job);
-    keep_member_memory(member);
+    behind->ops->record(behind, group, names, records, count, on_journal_write_done, job);
+    save_group_state_to_etcd(member);
 }

@@ -1,4 +1,4 @@
-/* What one controller leaves to the next: the words of its records. */
+/* Encodes and decodes, as JSON, the group state that a pool controller saves for its successor. */
 #include "base/memory.h"
 #include "base/text_json.h"
 #include "internal.h"
@@ -8,27 +8,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEPT_VERSION 2
+#define SAVED_STATE_VERSION 2
 
-/* ---- To the store -------------------------------------------------------------------------- */
-
-static json_t *node_name_json(const struct site *group, int node)
+static json_t *node_index_to_json_name(const struct site *group, int node)
 {
-    return node >= 0 && node < group->n_nodes ? text_json(group->node[node].name) : json_null();
+    return node >= 0 && node < group->n_nodes ? text_to_json_string(group->node[node].name)
+                                              : json_null();
 }
 
-static json_t *open_json(const struct group_open_move *open, const struct site *group)
+static json_t *unfinished_move_to_json(const struct group_open_move *open, const struct site *group)
 {
     if (open->kind == GROUP_MOVE_NONE) {
         return json_null();
     }
     return json_pack(
         "{s:I, s:s, s:o, s:b}", "id", (json_int_t)open->id, "kind",
-        group_move_name((enum group_move_kind)open->kind), "taker",
-        node_name_json(group, open->target), "by_operator", (int)open->by_operator);
+        group_move_kind_name((enum group_move_kind)open->kind), "target",
+        node_index_to_json_name(group, open->target), "by_operator", (int)open->by_operator);
 }
 
-static json_t *times_json(const int64_t *time, int count)
+static json_t *timestamps_to_json(const int64_t *time, int count)
 {
     json_t *all = json_array();
     int i;
@@ -39,60 +38,51 @@ static json_t *times_json(const int64_t *time, int count)
     return all;
 }
 
-/* By node. */
-static json_t *nodes_json(const int64_t *time, const struct site *group)
+/* Encodes the times of alarms by node name; an alarm about the service has the key "". */
+static json_t *alarm_times_to_json(const int64_t *time, const struct site *group)
 {
     json_t *all = json_object();
-    int i;
 
-    for (i = 0; i < group->n_nodes; i++) {
+    for (int i = 0; i < group->n_nodes; i++) {
         if (time[i] > 0) {
             json_object_set_new(all, group->node[i].name, json_integer((json_int_t)time[i]));
         }
     }
-    return all;
-}
-
-/* The service's own is the one without a name. */
-static json_t *alerts_json(const struct group_memory *memory, const struct site *group)
-{
-    json_t *all = nodes_json(memory->alert_wall_ms, group);
-
-    if (memory->alert_wall_ms[GROUP_NODES_MAX] > 0) {
-        json_object_set_new(
-            all, "", json_integer((json_int_t)memory->alert_wall_ms[GROUP_NODES_MAX]));
+    if (time[GROUP_NODES_MAX] > 0) {
+        json_object_set_new(all, "", json_integer((json_int_t)time[GROUP_NODES_MAX]));
     }
     return all;
 }
 
-static json_t *drills_json(const struct group_drills *drills)
+static json_t *drill_state_to_json(const struct group_drills *drills)
 {
     return json_pack(
         "{s:I, s:o, s:b, s:I, s:b, s:[I, I], s:o}", "at", (json_int_t)drills->at_ms, "why",
-        text_json(drills->why), "open", (int)drills->open, "last", (json_int_t)drills->last_ms,
-        "done", (int)drills->done, "outage", (json_int_t)drills->outage_ms[0],
-        (json_int_t)drills->outage_ms[1], "text", text_json(drills->last));
+        text_to_json_string(drills->why), "open", (int)drills->open, "last",
+        (json_int_t)drills->last_ms, "done", (int)drills->done, "outage",
+        (json_int_t)drills->outage_ms[0], (json_int_t)drills->outage_ms[1], "text",
+        text_to_json_string(drills->last));
 }
 
-static json_t *maintenance_json(const struct group_maintenance_wall *wall)
+static json_t *maintenance_times_to_json(const struct group_maintenance_wall *wall)
 {
     return json_pack(
         "{s:I, s:I, s:I}", "since", (json_int_t)wall->since_ms, "until", (json_int_t)wall->until_ms,
         "reminded", (json_int_t)wall->reminded_ms);
 }
 
-static json_t *failed_start_json(const struct group_start_failure *failure)
+static json_t *last_failed_start_to_json(const struct group_start_failure *failure)
 {
     if (failure->step[0] == '\0') {
         return NULL;
     }
     return json_pack(
-        "{s:o, s:o, s:I}", "step", text_json(failure->step), "error", text_json(failure->error),
-        "time", (json_int_t)failure->wall_ms);
+        "{s:o, s:o, s:I}", "step", text_to_json_string(failure->step), "error",
+        text_to_json_string(failure->error), "time", (json_int_t)failure->wall_ms);
 }
 
-/* What was said or begun of each server, and is not over. */
-static json_t *servers_json(const struct group_memory *memory, const struct site *group)
+/* Encodes per server: if it may run the service, maintenance, fencing token, last failed start. */
+static json_t *server_states_to_json(const struct group_memory *memory, const struct site *group)
 {
     json_t *all = json_object();
     int i;
@@ -102,82 +92,73 @@ static json_t *servers_json(const struct group_memory *memory, const struct site
             all, group->node[i].name,
             json_pack(
                 "{s:i, s:o, s:b, s:I, s:b, s:I, s:I, s:o, s:o*}", "belief", (int)memory->belief[i],
-                "maintenance", text_json(memory->maintenance[i]), "leaving",
-                (int)memory->leaving[i], "scope", (json_int_t)memory->belief_scope[i], "told",
+                "maintenance", text_to_json_string(memory->maintenance[i]), "leaving",
+                (int)memory->leaving[i], "scope", (json_int_t)memory->belief_scope[i], "has_token",
                 (int)memory->has_token[i], "token_endpoint", (json_int_t)memory->token_endpoint[i],
                 "token_directory", (json_int_t)memory->token_directory[i], "maintenance_times",
-                maintenance_json(&memory->maintenance_wall[i]), "start_failure",
-                failed_start_json(&memory->start_failure[i])));
+                maintenance_times_to_json(&memory->maintenance_wall[i]), "start_failure",
+                last_failed_start_to_json(&memory->start_failure[i])));
     }
     return all;
 }
 
-char *saved_state_write(const struct group_memory *memory, const struct site *group)
+char *saved_state_to_json_text(const struct group_memory *memory, const struct site *group)
 {
     json_t *object = json_pack(
         "{s:i, s:I, s:I, s:I, s:o, s:o, s:b, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o}", "version",
-        KEPT_VERSION, "seq", (json_int_t)memory->seq_max, "plan", (json_int_t)memory->move_id_max,
-        "epoch", (json_int_t)memory->epoch, "token", json_sprintf("%016" PRIx64, memory->token),
-        "owner", node_name_json(group, memory->owner), "paused", (int)memory->paused, "paused_why",
-        text_json(memory->paused_why), "open", open_json(&memory->open, group), "moves",
-        times_json(memory->move_wall_ms, memory->n_moves), "granted",
-        (json_int_t)memory->granted_wall_ms, "alerts", alerts_json(memory, group), "drills",
-        drills_json(&memory->drills), "forced",
-        node_name_json(group, memory->forced ? memory->forced_node : GROUP_NOBODY), "servers",
-        servers_json(memory, group));
+        SAVED_STATE_VERSION, "seq", (json_int_t)memory->seq_max, "move_id",
+        (json_int_t)memory->move_id_max, "epoch", (json_int_t)memory->epoch, "token",
+        json_sprintf("%016" PRIx64, memory->token), "owner",
+        node_index_to_json_name(group, memory->owner), "paused", (int)memory->paused, "paused_why",
+        text_to_json_string(memory->paused_why), "open",
+        unfinished_move_to_json(&memory->open, group), "moves",
+        timestamps_to_json(memory->move_wall_ms, memory->n_moves), "granted",
+        (json_int_t)memory->granted_wall_ms, "alerts",
+        alarm_times_to_json(memory->alert_wall_ms, group), "drills",
+        drill_state_to_json(&memory->drills), "forced",
+        node_index_to_json_name(group, memory->forced ? memory->forced_node : GROUP_NOBODY),
+        "servers", server_states_to_json(memory, group));
     size_t len;
     char *text;
 
     if (memory->start_record != NULL) {
-        json_object_set_new(object, "start_record", text_json(memory->start_record));
+        json_object_set_new(object, "start_record", text_to_json_string(memory->start_record));
     }
     len = json_dumpb(object, NULL, 0, JSON_COMPACT);
-    text = memory_zeroed(len + 1, 1);
+    text = memory_calloc(len + 1, 1);
     json_dumpb(object, text, len, JSON_COMPACT);
     json_decref(object);
     return text;
 }
 
-/* ---- From the store ------------------------------------------------------------------------ */
-
-static int64_t number(const json_t *object, const char *key)
+static int64_t get_integer_field(const json_t *object, const char *key)
 {
     return (int64_t)json_integer_value(json_object_get(object, key));
 }
 
-static void kept_copy(char *to, size_t size, const json_t *object, const char *key)
+static void copy_string_field(char *to, size_t size, const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
 
     snprintf(to, size, "%s", text != NULL ? text : "");
 }
 
-static struct group_open_move read_open(const json_t *open, const struct site *group)
+static struct group_open_move unfinished_move_from_json(
+    const json_t *open, const struct site *group)
 {
     return (struct group_open_move){
-        (int)group_move_named(json_string_value(json_object_get(open, "kind"))), number(open, "id"),
-        names_find(NODES_OF(group), json_string_value(json_object_get(open, "taker"))),
+        (int)group_parse_move_kind(json_string_value(json_object_get(open, "kind"))),
+        get_integer_field(open, "id"),
+        names_find(NODES_OF(group), json_string_value(json_object_get(open, "target"))),
         json_is_true(json_object_get(open, "by_operator"))};
 }
 
-static void read_nodes(json_t *object, const struct site *group, int64_t *time, int count)
-{
-    const char *name;
-    json_t *value;
-
-    json_object_foreach(object, name, value)
-    {
-        int node = name[0] == '\0' ? GROUP_NODES_MAX : names_find(NODES_OF(group), name);
-
-        if (node != GROUP_NOBODY && node < count) {
-            time[node] = (int64_t)json_integer_value(value);
-        }
-    }
-}
-
-static void read_times(const json_t *object, const struct site *group, struct group_memory *memory)
+static void move_and_alarm_times_from_json(
+    const json_t *object, const struct site *group, struct group_memory *memory)
 {
     const json_t *moves = json_object_get(object, "moves"), *one;
+    json_t *alarms = json_object_get(object, "alerts");
+    const char *name;
     size_t i;
 
     json_array_foreach(moves, i, one)
@@ -186,18 +167,25 @@ static void read_times(const json_t *object, const struct site *group, struct gr
             memory->move_wall_ms[memory->n_moves++] = (int64_t)json_integer_value(one);
         }
     }
-    read_nodes(
-        json_object_get(object, "alerts"), group, memory->alert_wall_ms, GROUP_NODES_MAX + 1);
+    json_object_foreach(alarms, name, one)
+    {
+        int node = name[0] == '\0' ? GROUP_NODES_MAX : names_find(NODES_OF(group), name);
+
+        if (node != GROUP_NOBODY) {
+            memory->alert_wall_ms[node] = (int64_t)json_integer_value(one);
+        }
+    }
 }
 
-static enum group_belief read_belief(const json_t *server)
+static enum group_belief assumed_service_state_from_json(const json_t *server)
 {
-    int64_t belief = number(server, "belief");
+    int64_t belief = get_integer_field(server, "belief");
 
     return belief >= 0 && belief <= GROUP_CLEAR ? (enum group_belief)belief : GROUP_MAY_RUN;
 }
 
-static void read_servers(json_t *object, const struct site *group, struct group_memory *memory)
+static void server_states_from_json(
+    json_t *object, const struct site *group, struct group_memory *memory)
 {
     const char *name;
     json_t *value;
@@ -209,84 +197,87 @@ static void read_servers(json_t *object, const struct site *group, struct group_
         const json_t *failure = json_object_get(value, "start_failure");
 
         if (node != GROUP_NOBODY) {
-            kept_copy(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
+            copy_string_field(memory->maintenance[node], GROUP_TEXT_MAX, value, "maintenance");
             memory->maintenance_wall[node] = (struct group_maintenance_wall){
-                number(times, "since"), number(times, "until"), number(times, "reminded")};
-            kept_copy(memory->start_failure[node].step, GROUP_NAME_MAX, failure, "step");
-            kept_copy(memory->start_failure[node].error, GROUP_TEXT_MAX, failure, "error");
-            memory->start_failure[node].wall_ms = number(failure, "time");
+                get_integer_field(times, "since"), get_integer_field(times, "until"),
+                get_integer_field(times, "reminded")};
+            copy_string_field(memory->start_failure[node].step, GROUP_NAME_MAX, failure, "step");
+            copy_string_field(memory->start_failure[node].error, GROUP_TEXT_MAX, failure, "error");
+            memory->start_failure[node].wall_ms = get_integer_field(failure, "time");
             memory->leaving[node] = json_is_true(json_object_get(value, "leaving"));
-            memory->belief[node] = read_belief(value);
-            memory->belief_scope[node] = (uint32_t)number(value, "scope");
-            memory->token_endpoint[node] =
-                (uint32_t)json_integer_value(json_object_get(value, "token_endpoint"));
-            memory->token_directory[node] = (uint32_t)number(value, "token_directory");
-            memory->has_token[node] = json_is_true(json_object_get(value, "told"));
+            memory->belief[node] = assumed_service_state_from_json(value);
+            memory->belief_scope[node] = (uint32_t)get_integer_field(value, "scope");
+            memory->token_endpoint[node] = (uint32_t)get_integer_field(value, "token_endpoint");
+            memory->token_directory[node] = (uint32_t)get_integer_field(value, "token_directory");
+            memory->has_token[node] = json_is_true(json_object_get(value, "has_token"));
         }
     }
 }
 
-static void read_drills(const json_t *object, struct group_drills *drills)
+static void drill_state_from_json(const json_t *object, struct group_drills *drills)
 {
     const json_t *outage = json_object_get(object, "outage");
 
-    drills->at_ms = number(object, "at");
-    kept_copy(drills->why, sizeof drills->why, object, "why");
+    drills->at_ms = get_integer_field(object, "at");
+    copy_string_field(drills->why, sizeof drills->why, object, "why");
     drills->open = json_is_true(json_object_get(object, "open"));
-    drills->last_ms = number(object, "last");
+    drills->last_ms = get_integer_field(object, "last");
     drills->done = json_is_true(json_object_get(object, "done"));
     drills->outage_ms[0] = (int64_t)json_integer_value(json_array_get(outage, 0));
     drills->outage_ms[1] = (int64_t)json_integer_value(json_array_get(outage, 1));
-    kept_copy(drills->last, sizeof drills->last, object, "text");
+    copy_string_field(drills->last, sizeof drills->last, object, "text");
 }
 
-static bool is_counted(int64_t value)
+static bool is_counter_in_range(int64_t value)
 {
     return value >= 0 && value <= GROUP_NUMBER_MAX;
 }
 
-void saved_state_read(const char *text, const struct site *group, struct group_memory *memory)
+void saved_state_from_json_text(
+    const char *text, const struct site *group, struct group_memory *memory)
 {
     json_error_t error;
     json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, &error);
     const char *owner = json_string_value(json_object_get(object, "owner"));
     const char *token = json_string_value(json_object_get(object, "token"));
 
-    group_memory_init(memory);
-    memory->seq_max = number(object, "seq");
-    memory->move_id_max = number(object, "plan");
-    memory->epoch = number(object, "epoch");
-    if (number(object, "version") != KEPT_VERSION || !is_counted(memory->seq_max) ||
-        !is_counted(memory->move_id_max) || !is_counted(memory->epoch)) {
-        group_memory_init(memory);
+    group_memory_init_empty(memory);
+    memory->seq_max = get_integer_field(object, "seq");
+    memory->move_id_max = get_integer_field(object, "move_id");
+    memory->epoch = get_integer_field(object, "epoch");
+    if (get_integer_field(object, "version") != SAVED_STATE_VERSION ||
+        !is_counter_in_range(memory->seq_max) || !is_counter_in_range(memory->move_id_max) ||
+        !is_counter_in_range(memory->epoch)) {
+        group_memory_init_empty(memory);
         memory->paused = true;
         snprintf(
             memory->paused_why, sizeof memory->paused_why,
-            "what another controller kept of this group can't be read: %.100s",
-            object == NULL ? error.text : "it is of another version, or damaged");
+            "the group state that another controller saved in etcd can't be read: %.100s",
+            object == NULL ? error.text
+                           : "the saved state has another format version, or is damaged");
         json_decref(object);
         return;
     }
     memory->token = token != NULL ? strtoull(token, NULL, 16) : 0;
     memory->owner = names_find(NODES_OF(group), owner);
     memory->paused = json_is_true(json_object_get(object, "paused"));
-    kept_copy(memory->paused_why, sizeof memory->paused_why, object, "paused_why");
-    memory->granted_wall_ms = number(object, "granted");
+    copy_string_field(memory->paused_why, sizeof memory->paused_why, object, "paused_why");
+    memory->granted_wall_ms = get_integer_field(object, "granted");
     memory->forced_node =
         names_find(NODES_OF(group), json_string_value(json_object_get(object, "forced")));
     memory->forced = memory->forced_node != GROUP_NOBODY;
-    memory->open = read_open(json_object_get(object, "open"), group);
-    memory_set_text(
+    memory->open = unfinished_move_from_json(json_object_get(object, "open"), group);
+    memory_replace_string(
         &memory->start_record, json_string_value(json_object_get(object, "start_record")));
-    read_times(object, group, memory);
-    read_servers(json_object_get(object, "servers"), group, memory);
-    read_drills(json_object_get(object, "drills"), &memory->drills);
+    move_and_alarm_times_from_json(object, group, memory);
+    server_states_from_json(json_object_get(object, "servers"), group, memory);
+    drill_state_from_json(json_object_get(object, "drills"), &memory->drills);
     if (owner != NULL && memory->owner == GROUP_NOBODY) {
         memory->paused = true;
         snprintf(
             memory->paused_why, sizeof memory->paused_why,
-            "%.64s had the baton, and this configuration has no such node: make sure that it does "
-            "not serve",
+            "%.64s was the active node, but this configuration has no such node: make sure that it "
+            "does not serve",
             owner);
     }
     json_decref(object);

@@ -1,37 +1,31 @@
 #include "engine/shadow/shadow.h"
 
 #include "base/memory.h"
+#include "base/text.h"
 #include "engine/world_proxy.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <utlist.h>
 
-/* A request that was not made. Its number is that of the pause behind, after which it is
- * answered: `done` is never called from within `start`. */
-struct unmade {
+/* A request that shadow mode has blocked. Its id is that of a short timer in the wrapped world,
+ * which completes the request later, because `done` must not be called from within `start`. */
+struct blocked {
     struct shadow *shadow;
     uint64_t id;
     world_done_fn *done;
     void *arg;
-    bool housekeeping; /* it just fails, so that the status check that has sent it goes on */
+    bool housekeeping; /* only changes Baton's own files; fails without ending the status check */
     char text[SHADOW_TEXT_MAX];
-    struct unmade *prev, *next;
+    struct blocked *prev, *next;
 };
 
 struct shadow {
-    struct world_proxy front; /* first: a struct world * is a struct shadow * */
-    struct unmade *unmade;
+    struct world_proxy front; /* must be first, so that the two pointer types can be cast */
+    struct blocked *blocked;
 };
 
-static struct shadow *shadow_of(struct world *world)
-{
-    return (struct shadow *)world;
-}
-
-/* ---- What is stopped, and its words ------------------------------------------------------ */
-
-bool shadow_stops(const struct world_request *request)
+bool shadow_mode_blocks_request(const struct world_request *request)
 {
     switch (request->kind) {
     case WORLD_SLEEP:
@@ -46,15 +40,15 @@ bool shadow_stops(const struct world_request *request)
         bool sends = strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0;
 
         return request->u.http.effect != NULL ||
-               ((request->acts || sends) && request->u.http.asks == NULL);
+               ((request->acts || sends) && request->u.http.query == NULL);
     }
     case WORLD_EXEC:
-        return request->u.exec.effect != NULL || (request->acts && request->u.exec.asks == NULL);
+        return request->u.exec.effect != NULL || (request->acts && request->u.exec.query == NULL);
     case WORLD_ADDRESS:
         return request->u.address.op != WORLD_ADDRESS_PRESENT &&
                request->u.address.op != WORLD_ADDRESS_UNIQUE;
     case WORLD_STORE:
-        return kv_writes(request->u.store.call);
+        return kv_call_is_write(request->u.store.call);
     case WORLD_LEASE:
     case WORLD_PEER:
     case WORLD_POOL:
@@ -69,81 +63,42 @@ bool shadow_stops(const struct world_request *request)
     return true;
 }
 
-static size_t shadow_world_append(char *text, size_t size, size_t used, const char *word)
-{
-    int n = used < size ? snprintf(text + used, size - used, "%s", word) : 0;
-
-    return used + (n > 0 ? (size_t)n : 0);
-}
-
-/* Scripts of several lines are one line here. */
-static void say_command(const struct world_request *request, char *text, size_t size)
+/* Describes a command on one line, even if it is a multi-line script. */
+static void describe_exec_request(const struct world_request *request, char *text, size_t size)
 {
     const char *const *argv = request->u.exec.argv;
-    size_t used = shadow_world_append(text, size, 0, "would run on ");
+    const char *node = world_request_target_node(request);
+    struct text_buffer out = {text, size, 0};
     char *c;
 
-    used = shadow_world_append(
-        text, size, used, world_node(request) == NULL ? "the controller" : world_node(request));
+    text_append(&out, "would run on %s", node == NULL ? "the controller" : node);
     if (request->u.exec.effect != NULL) {
-        used = shadow_world_append(text, size, used, " (");
-        used = shadow_world_append(text, size, used, request->u.exec.effect);
-        used = shadow_world_append(text, size, used, ")");
+        text_append(&out, " (%s)", request->u.exec.effect);
     }
-    used = shadow_world_append(text, size, used, ":");
-    for (; *argv != NULL && used < size; argv++) {
+    text_append(&out, ":");
+    for (; *argv != NULL && out.len < size; argv++) {
         bool quote = **argv == '\0' || strpbrk(*argv, " \t\n\"'$;&|<>()") != NULL;
 
-        used = shadow_world_append(text, size, used, quote ? " '" : " ");
-        used = shadow_world_append(text, size, used, *argv);
-        used = shadow_world_append(text, size, used, quote ? "'" : "");
+        text_append(&out, quote ? " '%s'" : " %s", *argv);
     }
     while ((c = strpbrk(text, "\n\t")) != NULL) {
         *c = ' ';
     }
 }
 
-static void say_peer(const struct world_request *request, char *text, size_t size)
-{
-    switch (request->u.peer.op) {
-    case WORLD_PEER_ASK:
-        snprintf(
-            text, size, "would ask the Baton of %s to leave %s the baton for %g s",
-            request->u.peer.node, request->u.peer.owner, (double)request->u.peer.consent_ms / 1000);
-        break;
-    case WORLD_PEER_LISTEN:
-        snprintf(text, size, "would listen to the other Batons");
-        break;
-    case WORLD_PEER_ANSWER:
-        snprintf(text, size, "would say %s to another Baton", request->u.peer.yes ? "yes" : "no");
-        break;
-    }
-}
-
-static void say_guard(const struct world_request *request, char *text, size_t size)
-{
-    static const char *const ops[] = {
-        [WORLD_GUARD_ARM] = "arm",
-        [WORLD_GUARD_DISARM] = "disarm",
-        [WORLD_GUARD_ASK] = "ask",
-    };
-
-    snprintf(text, size, "would %s the guardian", ops[request->u.guard.op]);
-}
-
-void shadow_say(const struct world_request *request, char *text, size_t size)
+void shadow_describe_request(const struct world_request *request, char *text, size_t size)
 {
     static const char *const ops[] = {
         [WORLD_ADDRESS_ADD] = "add",
         [WORLD_ADDRESS_DELETE] = "remove",
-        [WORLD_ADDRESS_PRESENT] = "look for",
+        [WORLD_ADDRESS_PRESENT] = "check for",
         [WORLD_ADDRESS_ANNOUNCE] = "announce",
-        [WORLD_ADDRESS_UNIQUE] = "look for another machine with",
+        [WORLD_ADDRESS_UNIQUE] = "check whether another machine uses",
     };
 
     switch (request->kind) {
     case WORLD_EXEC:
-        say_command(request, text, size);
+        describe_exec_request(request, text, size);
         break;
     case WORLD_HTTP:
         snprintf(
@@ -159,30 +114,22 @@ void shadow_say(const struct world_request *request, char *text, size_t size)
         snprintf(text, size, "would run the %s hooks", request->u.hook.event);
         break;
     case WORLD_STORE:
-        snprintf(text, size, "would write to the lease store");
-        break;
-    case WORLD_PEER:
-        say_peer(request, text, size);
-        break;
-    case WORLD_GUARD:
-        say_guard(request, text, size);
+        snprintf(text, size, "would write to etcd");
         break;
     case WORLD_FENCING_TOKEN:
         snprintf(
             text, size, "would give %s the fencing token of epoch %lld",
             request->u.fencing_token.node, (long long)request->u.fencing_token.epoch);
         break;
-    default:
-        snprintf(text, size, "would do something that a shadow can't describe");
+    default: /* Shadow mode can't be combined with peer mode, whose requests never occur. */
+        snprintf(text, size, "would make a request that shadow mode can't describe");
     }
 }
 
-/* ---- Requests ------------------------------------------------------------------------------ */
-
-static void shadow_world_answer(void *arg, uint64_t request, const struct world_result *result)
+static void complete_blocked_request(void *arg, uint64_t request, const struct world_result *result)
 {
-    struct unmade *unmade = arg;
-    struct unmade ended = *unmade;
+    struct blocked *blocked = arg;
+    struct blocked ended = *blocked;
     struct world_result shadowed = {
         .outcome = ended.housekeeping ? WORLD_FAIL : WORLD_UNKNOWN,
         .code = -1,
@@ -191,14 +138,14 @@ static void shadow_world_answer(void *arg, uint64_t request, const struct world_
         .shadowed = !ended.housekeeping};
 
     (void)result;
-    DL_DELETE(unmade->shadow->unmade, unmade);
-    memory_free(unmade);
+    DL_DELETE(blocked->shadow->blocked, blocked);
+    memory_free(blocked);
     shadowed.detail = ended.text;
     ended.done(ended.arg, request, &shadowed);
 }
 
-/* Only written down. */
-static void write_down(struct shadow *shadow, const struct world_request *request, const char *text)
+static void log_blocked_request(
+    struct shadow *shadow, const struct world_request *request, const char *text)
 {
     struct world_log line = {
         .level = request->kind == WORLD_HOOK ? WORLD_DEBUG : WORLD_INFO,
@@ -215,66 +162,61 @@ static void write_down(struct shadow *shadow, const struct world_request *reques
     shadow->front.behind->ops->log(shadow->front.behind, &line);
 }
 
-static uint64_t shadow_world_start(
+static uint64_t shadow_start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct shadow *shadow = shadow_of(world);
+    struct shadow *shadow = (struct shadow *)world;
     struct world_request pause = {.kind = WORLD_SLEEP, .timeout_ms = 1, .group = request->group};
-    struct unmade *unmade;
+    struct blocked *blocked;
 
-    if (!shadow_stops(request)) {
-        return world_start(shadow->front.behind, request, done, arg);
+    if (!shadow_mode_blocks_request(request)) {
+        return world_start_io_request(shadow->front.behind, request, done, arg);
     }
-    unmade = memory_zeroed(1, sizeof *unmade);
-    unmade->shadow = shadow;
-    unmade->done = done;
-    unmade->arg = arg;
-    unmade->housekeeping = request->kind == WORLD_EXEC && request->u.exec.housekeeping;
-    shadow_say(request, unmade->text, sizeof unmade->text);
-    write_down(shadow, request, unmade->text);
-    DL_APPEND(shadow->unmade, unmade);
-    unmade->id = world_start(shadow->front.behind, &pause, shadow_world_answer, unmade);
-    return unmade->id;
+    blocked = memory_calloc(1, sizeof *blocked);
+    blocked->shadow = shadow;
+    blocked->done = done;
+    blocked->arg = arg;
+    blocked->housekeeping = request->kind == WORLD_EXEC && request->u.exec.housekeeping;
+    shadow_describe_request(request, blocked->text, sizeof blocked->text);
+    log_blocked_request(shadow, request, blocked->text);
+    DL_APPEND(shadow->blocked, blocked);
+    blocked->id =
+        world_start_io_request(shadow->front.behind, &pause, complete_blocked_request, blocked);
+    return blocked->id;
 }
 
-static void shadow_world_cancel(struct world *world, uint64_t request)
+static void shadow_cancel_request(struct world *world, uint64_t request)
 {
-    struct shadow *shadow = shadow_of(world);
-    struct unmade *unmade;
+    struct shadow *shadow = (struct shadow *)world;
+    struct blocked *blocked;
 
-    world_cancel(shadow->front.behind, request);
-    DL_SEARCH_SCALAR(shadow->unmade, unmade, id, request);
-    if (unmade != NULL) {
-        DL_DELETE(shadow->unmade, unmade);
-        memory_free(unmade);
+    world_cancel_io_request(shadow->front.behind, request);
+    DL_SEARCH_SCALAR(shadow->blocked, blocked, id, request);
+    if (blocked != NULL) {
+        DL_DELETE(shadow->blocked, blocked);
+        memory_free(blocked);
     }
 }
-
-/* ---- Birth and death ------------------------------------------------------------------------- */
 
 struct world *shadow_new(struct world *behind)
 {
-    struct shadow *shadow = memory_zeroed(1, sizeof *shadow);
+    struct shadow *shadow = memory_calloc(1, sizeof *shadow);
 
     world_proxy_init(&shadow->front, behind);
-    shadow->front.ops.start = shadow_world_start;
-    shadow->front.ops.cancel = shadow_world_cancel;
+    shadow->front.ops.start = shadow_start_request;
+    shadow->front.ops.cancel = shadow_cancel_request;
     return &shadow->front.world;
 }
 
 void shadow_free(struct world *world)
 {
-    struct shadow *shadow = world != NULL ? shadow_of(world) : NULL;
+    struct shadow *shadow = (struct shadow *)world;
 
     if (shadow == NULL) {
         return;
     }
-    while (shadow->unmade != NULL) {
-        struct unmade *unmade = shadow->unmade;
-
-        DL_DELETE(shadow->unmade, unmade);
-        world_cancel(shadow->front.behind, unmade->id);
-        memory_free(unmade);
+    while (shadow->blocked != NULL) {
+        shadow_cancel_request(world, shadow->blocked->id);
     }
     memory_free(shadow);
 }

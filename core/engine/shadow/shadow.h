@@ -1,16 +1,14 @@
-/* The shadow world: another world, seen through glass.
+/* The shadow world: a read-only wrapper around another world.
  *
- * Time, random, sleep, log, journal, observations and all requests that only look go
- * through to the world behind. What could change something is not made: it completes with
- * WORLD_UNKNOWN, `shadowed` set, and a detail that says what would have been run. So a
- * daemon can run beside whatever moves the service now and say what it would do.
+ * Clocks, random numbers, timers, log, journal and all read-only requests are passed to the wrapped
+ * world. A request that could change anything is blocked: it completes with WORLD_UNKNOWN,
+ * `shadowed` set, and a detail that describes it. So batond can run beside the existing failover
+ * tool and report what it would do.
  *
- * Not made are: an exec with an `effect`, and one that acts and does not say that it only
- * asks; any http request that acts, or whose method is not GET or HEAD; an address request
- * other than "is it there?"; every hook; whatever is asked of the lease store but to watch it,
- * of the guardian but what it holds, and of other Batons at all; and any kind that is not known
- * here.
- */
+ * Blocked are: an exec or HTTP request with an `effect`, or with `acts` but no `query`; HTTP
+ * methods other than GET and HEAD without `query`; changes and announcements of addresses; hooks;
+ * writes to the store and to fencing tokens; arming and disarming the guardian; all requests to
+ * peers; and any unknown kind of request. */
 #ifndef BATON_ENGINE_SHADOW_SHADOW_H
 #define BATON_ENGINE_SHADOW_SHADOW_H
 
@@ -21,17 +19,17 @@
 
 #define SHADOW_TEXT_MAX 512
 
-/* `behind` is borrowed and must outlive the shadow. */
+/* Creates a read-only (dry-run) wrapper of the I/O interface `behind`, which must outlive it. */
 struct world *shadow_new(struct world *behind);
 
-/* Requests that are still under way are let go; those that were passed on are the world's
- * behind. NULL is fine. */
+/* Frees the dry-run wrapper, and drops its blocked requests without callbacks. Forwarded requests
+ * remain with the wrapped I/O interface. Accepts NULL. */
 void shadow_free(struct world *world);
 
-/* Could this request change anything? */
-bool shadow_stops(const struct world_request *request);
+/* Returns true if the I/O request could change anything, so that shadow mode must skip it. */
+bool shadow_mode_blocks_request(const struct world_request *request);
 
-/* "would run on server01 (address.add): ip address add …": the request in words. */
-void shadow_say(const struct world_request *request, char *text, size_t size);
+/* Describes a request, e.g. "would run on server01 (address.add): ip address add …". */
+void shadow_describe_request(const struct world_request *request, char *text, size_t size);
 
 #endif

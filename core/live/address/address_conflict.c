@@ -1,7 +1,7 @@
-/* WORLD_ADDRESS_UNIQUE: does another machine answer for an address?
+/* Implements WORLD_ADDRESS_UNIQUE, which checks whether another machine uses an IP address.
  *
  * The local node sends an ARP probe (RFC 5227, 2.1.1) or a neighbour solicitation (RFC 4861, 7.2.2)
- * and listens for a second. On other nodes node.sh does the same. Only an answer with a foreign MAC
+ * and listens for a second. On other nodes node.sh does the same. Only a reply from a foreign MAC
  * address is a conflict; every error is WORLD_UNKNOWN. */
 #include "live/request.h"
 
@@ -13,37 +13,36 @@
 #include <netinet/if_ether.h>
 #include <netpacket/packet.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define CONFLICT_LISTEN_S 1
-#define CONFLICT_MAC_TEXT 17 /* characters of "02:00:00:00:00:01" */
+#define CONFLICT_MAC_TEXT 17 /* length of a MAC address as text: "02:00:00:00:00:01" */
 
 struct conflict {
     struct live_request head;
     char text[INET6_ADDRSTRLEN];
     int family;
     unsigned char ip[sizeof(struct in6_addr)];
-    int fd;                /* the raw socket of the local node; -1: none */
-    struct ifaddrs *links; /* of the local node */
+    int fd;                /* raw ARP or ICMPv6 socket; -1: not open */
+    struct ifaddrs *links; /* network interfaces of the local node */
     struct event *readable, *timer;
 };
 
-/* A solicitation and an advertisement have the same layout. */
+/* An IPv6 neighbour solicitation or advertisement; both have the same layout. */
 struct ndp_message {
     struct nd_neighbor_solicit head;
     struct nd_opt_hdr option;
     unsigned char mac[ETH_ALEN];
 };
 
-static void end_unique(struct conflict *conflict)
+static void finish_without_conflict(struct conflict *conflict)
 {
-    live_request_say(
+    live_request_end_printf(
         &conflict->head, WORLD_OK, -1, "no other machine answers for %s", conflict->text);
 }
 
-static void end_taken(struct conflict *conflict, const char *mac)
+static void finish_with_conflict(struct conflict *conflict, const char *mac)
 {
     char detail[128];
     struct world_result result = {
@@ -58,8 +57,8 @@ static void end_taken(struct conflict *conflict, const char *mac)
     live_request_end(&conflict->head, &result);
 }
 
-/* Returns the Ethernet interface with that index or that MAC address (NULL: none), or NULL. */
-static const struct sockaddr_ll *find_link(
+/* Returns the Ethernet interface that has `index` or `mac` (which may be NULL), or NULL. */
+static const struct sockaddr_ll *find_ethernet_interface(
     const struct conflict *conflict, int index, const unsigned char *mac)
 {
     for (const struct ifaddrs *each = conflict->links; each != NULL; each = each->ifa_next) {
@@ -91,20 +90,20 @@ static bool send_arp_probe(struct conflict *conflict, const struct sockaddr_ll *
            sendto(conflict->fd, &arp, sizeof arp, 0, (struct sockaddr *)&to, sizeof to) > 0;
 }
 
-static bool send_solicitation(struct conflict *conflict, const struct sockaddr_ll *link)
+static bool send_neighbour_solicitation(struct conflict *conflict, const struct sockaddr_ll *link)
 {
     struct sockaddr_in6 to = {
         .sin6_family = AF_INET6, .sin6_scope_id = (uint32_t)link->sll_ifindex};
     struct ndp_message message = {
         .head.nd_ns_type = ND_NEIGHBOR_SOLICIT, .option = {ND_OPT_SOURCE_LINKADDR, 1}};
     char name[IF_NAMESIZE] = "";
-    int hops = 255; /* RFC 4861, 7.1.1: anything less is dropped */
+    int hops = 255; /* receivers drop any other hop limit (RFC 4861, 7.1.1) */
     int fd = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6);
 
     conflict->fd = fd;
     memcpy(&message.head.nd_ns_target, conflict->ip, sizeof conflict->ip);
     memcpy(message.mac, link->sll_addr, ETH_ALEN);
-    inet_pton(AF_INET6, "ff02::1:ff00:0", &to.sin6_addr); /* the solicited-node group */
+    inet_pton(AF_INET6, "ff02::1:ff00:0", &to.sin6_addr); /* solicited-node multicast group */
     memcpy(to.sin6_addr.s6_addr + 13, conflict->ip + 13, 3);
     return fd >= 0 && if_indextoname(to.sin6_scope_id, name) != NULL &&
            setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, name, sizeof name) == 0 &&
@@ -112,8 +111,8 @@ static bool send_solicitation(struct conflict *conflict, const struct sockaddr_l
            sendto(fd, &message, sizeof message, 0, (struct sockaddr *)&to, sizeof to) > 0;
 }
 
-/* Reads one packet. Returns true, with the sender's MAC address, if it answers for the address. */
-static bool read_reply(const struct conflict *conflict, unsigned char mac[ETH_ALEN])
+/* Reads one packet. Returns true, and the sender's `mac`, if it is a reply for the probed IP. */
+static bool read_neighbour_reply(const struct conflict *conflict, unsigned char mac[ETH_ALEN])
 {
     struct ether_arp arp = {0};
     struct ndp_message ndp = {0};
@@ -133,8 +132,9 @@ static bool read_reply(const struct conflict *conflict, unsigned char mac[ETH_AL
     return is_reply;
 }
 
-/* The node's own interfaces may answer too: by multicast loopback, or if two are in one network. */
-static void on_conflict_event(evutil_socket_t fd, short what, void *arg)
+/* Handles a reply or the timeout. Replies from the node's own interfaces are ignored; they arrive
+ * by multicast loopback, or if two interfaces are on one network. */
+static void on_conflict_reply_or_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct conflict *conflict = arg;
     unsigned char m[ETH_ALEN];
@@ -142,11 +142,12 @@ static void on_conflict_event(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     if ((what & EV_TIMEOUT) != 0) {
-        end_unique(conflict);
-    } else if (read_reply(conflict, m) && find_link(conflict, 0, m) == NULL) {
+        finish_without_conflict(conflict);
+    } else if (
+        read_neighbour_reply(conflict, m) && find_ethernet_interface(conflict, 0, m) == NULL) {
         snprintf(
             mac, sizeof mac, "%02x:%02x:%02x:%02x:%02x:%02x", m[0], m[1], m[2], m[3], m[4], m[5]);
-        end_taken(conflict, mac);
+        finish_with_conflict(conflict, mac);
     }
 }
 
@@ -157,41 +158,44 @@ static bool has_carrier(const struct conflict *conflict, const char *interface)
             return (link->ifa_flags & IFF_RUNNING) != 0;
         }
     }
-    return true; /* An alias has no entry of its own. */
+    return true; /* An alias such as eth0:1 has no link entry of its own. */
 }
 
-static bool start_local(
+static bool start_conflict_probe(
     struct conflict *conflict, const char *interface, char *why, size_t why_size)
 {
-    struct event_base *base = live_base(conflict->head.live);
+    struct event_base *base = conflict->head.live->base;
     const struct sockaddr_ll *link = NULL;
 
     if (getifaddrs(&conflict->links) == 0) {
-        link = find_link(conflict, (int)if_nametoindex(interface), NULL);
+        link = find_ethernet_interface(conflict, (int)if_nametoindex(interface), NULL);
     }
     if (link == NULL) {
         snprintf(why, why_size, "this host has no Ethernet interface %.100s", interface);
         return false;
     }
     if (!has_carrier(conflict, interface)) {
-        snprintf(why, why_size, "can't ask the neighbours on %s: it has no carrier", interface);
+        snprintf(
+            why, why_size, "can't check for an address conflict on %s: it has no carrier",
+            interface);
         return false;
     }
-    if (!(conflict->family == AF_INET ? send_arp_probe : send_solicitation)(conflict, link)) {
-        snprintf(why, why_size, "can't ask the neighbours on %s: %s", interface, strerror(errno));
+    if (!(conflict->family == AF_INET ? send_arp_probe
+                                      : send_neighbour_solicitation)(conflict, link)) {
+        snprintf(
+            why, why_size, "can't check for an address conflict on %s: %s", interface,
+            strerror(errno));
         return false;
     }
     conflict->readable =
-        event_new(base, conflict->fd, EV_READ | EV_PERSIST, on_conflict_event, conflict);
-    conflict->timer = evtimer_new(base, on_conflict_event, conflict);
+        event_new(base, conflict->fd, EV_READ | EV_PERSIST, on_conflict_reply_or_timeout, conflict);
+    conflict->timer = evtimer_new(base, on_conflict_reply_or_timeout, conflict);
     event_add(conflict->readable, NULL);
     event_add(conflict->timer, &(struct timeval){CONFLICT_LISTEN_S, 0});
     return true;
 }
 
-/* ---- Begin and stop -------------------------------------------------------------------- */
-
-static bool conflict_start(
+static bool address_conflict_check_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct conflict *conflict = (struct conflict *)request;
@@ -204,10 +208,10 @@ static bool conflict_start(
         snprintf(why, why_size, "\"%.100s\" is not an address", address);
         return false;
     }
-    return start_local(conflict, wanted->u.address.interface, why, why_size);
+    return start_conflict_probe(conflict, wanted->u.address.interface, why, why_size);
 }
 
-static void conflict_stop(struct live_request *request)
+static void address_conflict_check_stop(struct live_request *request)
 {
     struct conflict *conflict = (struct conflict *)request;
 
@@ -225,8 +229,8 @@ static void conflict_stop(struct live_request *request)
 
 const struct live_kind live_kind_address_conflict = {
     .size = sizeof(struct conflict),
-    .start = conflict_start,
-    .stop = conflict_stop,
+    .start = address_conflict_check_start,
+    .stop = address_conflict_check_stop,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
 };

@@ -1,5 +1,7 @@
 #include "live/address/announce.h"
 
+#include "live/util.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <event2/event_struct.h>
@@ -16,30 +18,26 @@
 #include <unistd.h>
 #include <utlist.h>
 
-static const int gaps_ms[] = {50, 200, 1000, 3000};
+static const int repeat_delays_ms[] = {50, 200, 1000, 3000};
 
-#define ANNOUNCE_REPEATS ((int)(sizeof gaps_ms / sizeof gaps_ms[0]))
+#define ANNOUNCE_REPEATS ((int)(sizeof repeat_delays_ms / sizeof repeat_delays_ms[0]))
 
 struct announcement {
     struct announcer *announcer;
     int index;
     struct sockaddr_storage address;
-    int sent; /* repeats so far */
+    int sent; /* number of times that the ARP or IPv6 announcement was repeated */
     struct event timer;
     struct announcement *prev, *next;
 };
 
 struct announcer {
     struct event_base *base;
-    int packets; /* a socket that is kept: to close one takes the kernel 10 ms. -1: none yet */
+    int packet_fd; /* packet socket, kept open because closing takes 10 ms; -1: none yet */
     struct announcement *running;
 };
 
-struct hardware {
-    unsigned char address[ETH_ALEN];
-};
-
-static bool address_same(const struct sockaddr *a, const struct sockaddr_storage *b)
+static bool is_same_address(const struct sockaddr *a, const struct sockaddr_storage *b)
 {
     if (a->sa_family != b->ss_family) {
         return false;
@@ -52,8 +50,8 @@ static bool address_same(const struct sockaddr *a, const struct sockaddr_storage
         &((const struct sockaddr_in6 *)a)->sin6_addr, &((const struct sockaddr_in6 *)b)->sin6_addr);
 }
 
-/* bind() is no test for this: with ip_nonlocal_bind it succeeds for any address. */
-static bool interface_has(int index, const struct sockaddr_storage *address)
+/* Returns true if the interface has the address. bind() is no test: ip_nonlocal_bind defeats it. */
+static bool interface_has_address(int index, const struct sockaddr_storage *address)
 {
     struct ifaddrs *all;
     bool found = false;
@@ -62,14 +60,14 @@ static bool interface_has(int index, const struct sockaddr_storage *address)
         return false;
     }
     for (const struct ifaddrs *each = all; each != NULL && !found; each = each->ifa_next) {
-        found = each->ifa_addr != NULL && address_same(each->ifa_addr, address) &&
+        found = each->ifa_addr != NULL && is_same_address(each->ifa_addr, address) &&
                 if_nametoindex(each->ifa_name) == (unsigned)index;
     }
     freeifaddrs(all);
     return found;
 }
 
-static bool hardware_of(int fd, int index, struct hardware *out)
+static bool get_mac_address(int fd, int index, unsigned char out[ETH_ALEN])
 {
     struct ifreq request = {0};
 
@@ -81,12 +79,13 @@ static bool hardware_of(int fd, int index, struct hardware *out)
         errno = EPROTOTYPE;
         return false;
     }
-    memcpy(out->address, request.ifr_hwaddr.sa_data, ETH_ALEN);
+    memcpy(out, request.ifr_hwaddr.sa_data, ETH_ALEN);
     return true;
 }
 
-/* RFC 5227, 2.3: a request in which the sender's and the target's address are the same. */
-static bool send_arp(struct announcer *announcer, int index, const struct sockaddr_in *address)
+/* Sends an ARP announcement: a request with equal sender and target addresses (RFC 5227, 2.3). */
+static bool send_gratuitous_arp(
+    struct announcer *announcer, int index, const struct sockaddr_in *address)
 {
     struct sockaddr_ll to = {
         .sll_family = AF_PACKET,
@@ -106,24 +105,22 @@ static bool send_arp(struct announcer *announcer, int index, const struct sockad
                 .ar_op = htons(ARPOP_REQUEST),
             },
     };
-    struct hardware own;
 
-    if (announcer->packets < 0) { /* Protocol 0: nothing is to be received. */
-        announcer->packets = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (announcer->packet_fd < 0) { /* Protocol 0 makes the socket send-only. */
+        announcer->packet_fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     }
-    if (announcer->packets < 0 || !hardware_of(announcer->packets, index, &own)) {
+    if (announcer->packet_fd < 0 || !get_mac_address(announcer->packet_fd, index, arp.arp_sha)) {
         return false;
     }
-    memcpy(arp.arp_sha, own.address, sizeof arp.arp_sha);
     memcpy(arp.arp_spa, &address->sin_addr, sizeof arp.arp_spa);
     memcpy(arp.arp_tpa, &address->sin_addr, sizeof arp.arp_tpa);
-    return sendto(announcer->packets, &arp, sizeof arp, 0, (struct sockaddr *)&to, sizeof to) ==
+    return sendto(announcer->packet_fd, &arp, sizeof arp, 0, (struct sockaddr *)&to, sizeof to) ==
            (ssize_t)sizeof arp;
 }
 
-/* A router that advertises itself without the router flag is dropped from its neighbours'
- * list of default routers (RFC 4861, 7.2.5). */
-static bool forwards(int index)
+/* Returns true if the interface forwards IPv6. A router that advertises itself without the router
+ * flag is dropped from its neighbours' list of default routers (RFC 4861, 7.2.5). */
+static bool is_ipv6_forwarding(int index)
 {
     char path[96], name[IF_NAMESIZE];
     FILE *file;
@@ -142,11 +139,11 @@ static bool forwards(int index)
     return value != EOF && value != '0';
 }
 
-static bool prepare_icmp6(int fd, int index, const struct in6_addr *address)
+static bool configure_icmp6_socket(int fd, int index, const struct in6_addr *address)
 {
     struct sockaddr_in6 from = {.sin6_family = AF_INET6, .sin6_addr = *address};
     struct icmp6_filter nothing;
-    int hops = 255; /* RFC 4861, 7.1.2: anything less is dropped */
+    int hops = 255; /* receivers drop any other hop limit (RFC 4861, 7.1.2) */
 
     ICMP6_FILTER_SETBLOCKALL(&nothing);
     return setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &nothing, sizeof nothing) == 0 &&
@@ -155,12 +152,12 @@ static bool prepare_icmp6(int fd, int index, const struct in6_addr *address)
            bind(fd, (struct sockaddr *)&from, sizeof from) == 0;
 }
 
-static bool send_advertisement(int index, const struct sockaddr_in6 *address)
+static bool send_neighbour_advertisement(int index, const struct sockaddr_in6 *address)
 {
     struct {
         struct nd_neighbor_advert advert;
         struct nd_opt_hdr option;
-        struct hardware own;
+        unsigned char mac[ETH_ALEN];
     } message = {
         .advert.nd_na_type = ND_NEIGHBOR_ADVERT,
         .advert.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE,
@@ -175,10 +172,11 @@ static bool send_advertisement(int index, const struct sockaddr_in6 *address)
         return false;
     }
     inet_pton(AF_INET6, "ff02::1", &all_nodes.sin6_addr);
-    if (forwards(index)) {
+    if (is_ipv6_forwarding(index)) {
         message.advert.nd_na_flags_reserved |= ND_NA_FLAG_ROUTER;
     }
-    if (hardware_of(fd, index, &message.own) && prepare_icmp6(fd, index, &address->sin6_addr)) {
+    if (get_mac_address(fd, index, message.mac) &&
+        configure_icmp6_socket(fd, index, &address->sin6_addr)) {
         sent = sendto(
                    fd, &message, sizeof message, 0, (struct sockaddr *)&all_nodes,
                    sizeof all_nodes) == (ssize_t)sizeof message;
@@ -187,11 +185,12 @@ static bool send_advertisement(int index, const struct sockaddr_in6 *address)
     return sent;
 }
 
-static bool send_one(struct announcer *announcer, int index, const struct sockaddr_storage *address)
+static bool send_announcement(
+    struct announcer *announcer, int index, const struct sockaddr_storage *address)
 {
     return address->ss_family == AF_INET
-               ? send_arp(announcer, index, (const struct sockaddr_in *)address)
-               : send_advertisement(index, (const struct sockaddr_in6 *)address);
+               ? send_gratuitous_arp(announcer, index, (const struct sockaddr_in *)address)
+               : send_neighbour_advertisement(index, (const struct sockaddr_in6 *)address);
 }
 
 static void announcement_free(struct announcement *announcement)
@@ -201,33 +200,25 @@ static void announcement_free(struct announcement *announcement)
     free(announcement);
 }
 
-static void announce_arm(struct announcement *announcement)
-{
-    int gap_ms = gaps_ms[announcement->sent];
-    struct timeval gap = {gap_ms / 1000, gap_ms % 1000 * 1000};
-
-    event_add(&announcement->timer, &gap);
-}
-
 static void on_announce_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct announcement *announcement = arg;
 
     (void)fd;
     (void)what;
-    if (!interface_has(announcement->index, &announcement->address)) {
+    if (!interface_has_address(announcement->index, &announcement->address)) {
         announcement_free(announcement);
         return;
     }
-    send_one(announcement->announcer, announcement->index, &announcement->address);
+    send_announcement(announcement->announcer, announcement->index, &announcement->address);
     if (++announcement->sent == ANNOUNCE_REPEATS) {
         announcement_free(announcement);
     } else {
-        announce_arm(announcement);
+        util_set_timer_ms(&announcement->timer, repeat_delays_ms[announcement->sent]);
     }
 }
 
-static struct announcement *announce_find(
+static struct announcement *find_announcement(
     struct announcer *announcer, int index, const struct sockaddr_storage *address)
 {
     struct announcement *each;
@@ -235,29 +226,29 @@ static struct announcement *announce_find(
     DL_FOREACH(announcer->running, each)
     {
         if (each->index == index &&
-            address_same((const struct sockaddr *)&each->address, address)) {
+            is_same_address((const struct sockaddr *)&each->address, address)) {
             return each;
         }
     }
     return NULL;
 }
 
-bool announce(
+bool announce_address(
     struct announcer *announcer, int index, const struct sockaddr_storage *address, char *why,
     size_t why_size)
 {
-    struct announcement *announcement = announce_find(announcer, index, address);
+    struct announcement *announcement = find_announcement(announcer, index, address);
     bool sent;
 
-    if (!interface_has(index, address)) {
+    if (!interface_has_address(index, address)) {
         snprintf(why, why_size, "the address is not on this host");
         return false;
     }
-    sent = send_one(announcer, index, address);
+    sent = send_announcement(announcer, index, address);
     if (!sent) {
         snprintf(
             why, why_size, "not announced: %s",
-            errno == EPROTOTYPE ? "no Ethernet there" : strerror(errno));
+            errno == EPROTOTYPE ? "the interface is not Ethernet" : strerror(errno));
     }
     if (announcement == NULL) {
         announcement = calloc(1, sizeof *announcement);
@@ -268,13 +259,14 @@ bool announce(
         DL_APPEND(announcer->running, announcement);
     }
     announcement->sent = 0;
-    announce_arm(announcement);
+    util_set_timer_ms(&announcement->timer, repeat_delays_ms[announcement->sent]);
     return sent;
 }
 
-void announce_stop(struct announcer *announcer, int index, const struct sockaddr_storage *address)
+void announce_cancel_for_address(
+    struct announcer *announcer, int index, const struct sockaddr_storage *address)
 {
-    struct announcement *announcement = announce_find(announcer, index, address);
+    struct announcement *announcement = find_announcement(announcer, index, address);
 
     if (announcement != NULL) {
         announcement_free(announcement);
@@ -286,7 +278,7 @@ struct announcer *announcer_new(struct event_base *base)
     struct announcer *announcer = calloc(1, sizeof *announcer);
 
     announcer->base = base;
-    announcer->packets = -1;
+    announcer->packet_fd = -1;
     return announcer;
 }
 
@@ -301,8 +293,8 @@ void announcer_free(struct announcer *announcer)
     {
         announcement_free(each);
     }
-    if (announcer->packets >= 0) {
-        close(announcer->packets);
+    if (announcer->packet_fd >= 0) {
+        close(announcer->packet_fd);
     }
     free(announcer);
 }

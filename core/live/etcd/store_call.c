@@ -1,4 +1,4 @@
-/* One call: to one server, then to more of them, until one has a good answer. */
+/* Sends a call to one etcd server, then to further ones, until one returns a good response. */
 #include "live/etcd/store_internal.h"
 
 #include "live/secret.h"
@@ -8,23 +8,23 @@
 #include <string.h>
 #include <utlist.h>
 
-#define TOKEN_SILENT_US INT64_C(10000000)
+#define TOKEN_TIMEOUT_US INT64_C(10000000)
 
 enum stage {
-    STAGE_REST = 0, /* not asked in this round */
+    STAGE_IDLE = 0, /* this etcd server has not been tried in this round */
     STAGE_VERSION,
-    STAGE_TOKEN, /* it waits for a login */
+    STAGE_TOKEN, /* waiting for the etcd login to return an auth token */
     STAGE_CALL,
-    STAGE_FAILED, /* in this round */
+    STAGE_FAILED, /* this etcd server has failed in this round of retries */
 };
 
 struct attempt {
-    struct store_transfer transfer; /* first */
+    struct curl_transfer transfer; /* must be first: the libcurl callback casts it */
     struct store_call *call;
     enum stage stage;
-    unsigned token; /* which one it was sent with */
-    bool had_token; /* a fresh one was taken for this attempt */
-    int64_t asked_us;
+    unsigned token;     /* generation of the etcd auth token that was sent */
+    bool token_renewed; /* the request was already retried with a new auth token */
+    int64_t sent_us;
 };
 
 struct store_call {
@@ -33,58 +33,52 @@ struct store_call {
     char *body;
     store_done_fn *done;
     void *arg;
-    int asked; /* in this round, counted from `first` */
+    int n_tried; /* etcd servers tried in this round of retries, from index `first` */
     int first;
-    bool takes_no;
-    bool doubtful; /* a server was asked, did not say what came of it, and may have done it */
+    bool refusal_is_final;
+    bool maybe_executed; /* an attempt had no clear result, so etcd may have executed the call */
     struct event timer;
     char why[ETCD_DETAIL_MAX];
     struct attempt attempt[STORE_ENDPOINTS_MAX];
     struct store_call *prev, *next;
 };
 
-static void advance(struct attempt *attempt);
-static void ask_next(struct store_call *call);
+static void send_next_etcd_request(struct attempt *attempt);
+static void try_next_endpoint(struct store_call *call);
 
-static int endpoint_of(const struct attempt *attempt)
+static int get_endpoint_index(const struct attempt *attempt)
 {
     return (int)(attempt - attempt->call->attempt);
 }
 
-/* etcd answers a keepalive and most questions about itself without checking the token. */
-static bool needs_token(const struct store_call *call)
+/* Returns true for key-value calls. etcd checks no token for keepalives and most status queries. */
+static bool needs_etcd_auth_token(const struct store_call *call)
 {
     return strncmp(call->path, "/kv/", strlen("/kv/")) == 0;
 }
 
-static void wait(struct store_call *call, int64_t ms)
+/* Switches an unresponsive endpoint between its cached addresses and a new DNS lookup. A working
+ * endpoint keeps using the cache, so that a DNS outage does not make etcd unreachable. */
+static void toggle_dns_cache_use(const struct attempt *attempt)
 {
-    struct timeval pause = {ms / 1000, ms % 1000 * 1000};
+    struct store_endpoint *endpoint = &attempt->call->store->endpoint[get_endpoint_index(attempt)];
 
-    event_add(&call->timer, &pause);
+    endpoint->resolve_again = !endpoint->resolve_again;
 }
 
-/* Where it was is good while it answers: else a name server that is down would take the store away.
- * Where it does not, its name is resolved; and if that does not help, it is where it was again. */
-static void look_elsewhere(const struct attempt *attempt)
-{
-    struct store_endpoint *endpoint = &attempt->call->store->endpoint[endpoint_of(attempt)];
+/* ---- Ending an attempt ---- */
 
-    endpoint->anew = !endpoint->anew;
-}
-
-/* ---- How one ends ------------------------------------------------------------------------- */
-
-static void store_call_end(struct attempt *attempt, enum etcd_meaning meaning, const char *text)
+static void deliver_etcd_call_result(
+    struct attempt *attempt, enum etcd_meaning meaning, const char *text)
 {
     struct store_call *call = attempt->call;
 
-    call->store->good = endpoint_of(attempt);
-    call->done(call->arg, meaning, text, call->store->endpoint[endpoint_of(attempt)].url);
+    call->store->last_good = get_endpoint_index(attempt);
+    call->done(call->arg, meaning, text, call->store->endpoint[get_endpoint_index(attempt)].url);
 }
 
-/* Nobody left in this round: a moment later there is another one. */
-static bool all_failed(const struct store_call *call)
+/* Returns true if the call has failed on every etcd server in this round of retries. */
+static bool have_all_etcd_servers_failed(const struct store_call *call)
 {
     for (int i = 0; i < call->store->n_endpoints; i++) {
         if (call->attempt[i].stage != STAGE_FAILED) {
@@ -94,225 +88,228 @@ static bool all_failed(const struct store_call *call)
     return true;
 }
 
-static void store_call_fail(struct attempt *attempt, const char *why)
+static void fail_attempt_and_try_next_server(struct attempt *attempt, const char *why)
 {
     struct store_call *call = attempt->call;
     struct store *store = call->store;
 
     snprintf(
-        call->why, sizeof call->why, "%s: %.400s", store->endpoint[endpoint_of(attempt)].url, why);
-    store_transfer_fini(&attempt->transfer);
+        call->why, sizeof call->why, "%s: %.400s", store->endpoint[get_endpoint_index(attempt)].url,
+        why);
+    curl_transfer_fini(&attempt->transfer);
     attempt->stage = STAGE_FAILED;
-    if (all_failed(call)) {
+    if (have_all_etcd_servers_failed(call)) {
         for (int i = 0; i < store->n_endpoints; i++) {
-            call->attempt[i].stage = STAGE_REST;
-            call->attempt[i].had_token = false;
+            call->attempt[i].stage = STAGE_IDLE;
+            call->attempt[i].token_renewed = false;
         }
-        call->asked = 0;
+        call->n_tried = 0;
         call->first = (call->first + 1) % store->n_endpoints;
-        wait(call, STORE_AGAIN_MS);
+        util_set_timer_ms(&call->timer, STORE_RETRY_MS);
     } else {
-        ask_next(call);
+        try_next_endpoint(call);
     }
 }
 
-/* ---- The stages ---------------------------------------------------------------------------- */
+/* ---- Stages of an attempt ---- */
 
-static void hear_version(struct attempt *attempt, const char *body)
+static void handle_version_response(struct attempt *attempt, const char *body)
 {
-    struct store_endpoint *endpoint = &attempt->call->store->endpoint[endpoint_of(attempt)];
+    struct store_endpoint *endpoint = &attempt->call->store->endpoint[get_endpoint_index(attempt)];
     char why[ETCD_DETAIL_MAX];
 
-    endpoint->gateway = etcd_gateway(body, why, sizeof why);
+    endpoint->gateway = etcd_api_prefix_for_version(body, why, sizeof why);
     if (endpoint->gateway == NULL) {
-        store_call_fail(attempt, why);
+        fail_attempt_and_try_next_server(attempt, why);
         return;
     }
-    advance(attempt);
+    send_next_etcd_request(attempt);
 }
 
-static bool is_refused(const struct attempt *attempt)
+static bool is_etcd_error_final(const struct attempt *attempt)
 {
     const struct store_call *call = attempt->call;
-    int asked = 0;
+    int n_running = 0;
 
     for (int i = 0; i < call->store->n_endpoints; i++) {
-        asked += call->attempt[i].stage == STAGE_CALL;
+        n_running += call->attempt[i].stage == STAGE_CALL;
     }
-    return call->takes_no && !call->doubtful && asked == 1;
+    return call->refusal_is_final && !call->maybe_executed && n_running == 1;
 }
 
-static void hear_call(
+static void handle_etcd_response(
     struct attempt *attempt, enum etcd_meaning meaning, const char *body, const char *why)
 {
     struct store *store = attempt->call->store;
 
-    if (needs_token(attempt->call)) {
+    if (needs_etcd_auth_token(attempt->call)) {
         store->unanswered_us = 0;
     }
     switch (meaning) {
     case ETCD_GOOD:
     case ETCD_NO_LEASE:
     case ETCD_LEASE_THERE:
-        store_call_end(attempt, meaning, body);
+        deliver_etcd_call_result(attempt, meaning, body);
         break;
     case ETCD_TOKEN:
-        if (config_etcd(live_config(store->live))->user != NULL && !attempt->had_token) {
-            attempt->had_token = true;
-            store->no_users = false;
-            if (attempt->token == store->n_tokens) { /* else there is another one by now */
+        if (config_etcd(store->live->config)->user != NULL && !attempt->token_renewed) {
+            attempt->token_renewed = true;
+            store->auth_disabled = false;
+            if (attempt->token == store->n_tokens) { /* no newer auth token has arrived */
                 explicit_bzero(store->token, sizeof store->token);
             }
-            advance(attempt);
+            send_next_etcd_request(attempt);
             return;
         }
-        store_call_fail(attempt, why);
+        fail_attempt_and_try_next_server(attempt, why);
         break;
     case ETCD_REFUSED:
-        if (is_refused(attempt)) {
-            store_call_end(attempt, meaning, why);
+        if (is_etcd_error_final(attempt)) {
+            deliver_etcd_call_result(attempt, meaning, why);
             return;
         }
-        store_call_fail(attempt, why);
+        fail_attempt_and_try_next_server(attempt, why);
         break;
     default:
-        attempt->call->doubtful = true;
-        store_call_fail(attempt, why);
+        attempt->call->maybe_executed = true;
+        fail_attempt_and_try_next_server(attempt, why);
         break;
     }
 }
 
-static void on_store_call_done(struct curl_transfer *transfer, CURLcode code)
+static void on_etcd_http_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct attempt *attempt = (struct attempt *)transfer;
-    struct store_transfer *ended = &attempt->transfer;
     char why[ETCD_DETAIL_MAX] = "", *body;
     enum etcd_meaning meaning;
     long status = 0;
 
     if (code != CURLE_OK) {
-        attempt->call->doubtful = attempt->call->doubtful || attempt->stage == STAGE_CALL;
-        curl_transfer_judge(transfer, code, why, sizeof why);
-        look_elsewhere(attempt);
-        store_call_fail(attempt, why);
+        attempt->call->maybe_executed =
+            attempt->call->maybe_executed || attempt->stage == STAGE_CALL;
+        curl_transfer_classify_error(transfer, code, why, sizeof why);
+        toggle_dns_cache_use(attempt);
+        fail_attempt_and_try_next_server(attempt, why);
         return;
     }
-    attempt->call->store->endpoint[endpoint_of(attempt)].anew = false;
+    attempt->call->store->endpoint[get_endpoint_index(attempt)].resolve_again = false;
     curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
-    body = ended->body != NULL ? ended->body : strdup("");
-    ended->body = NULL;
-    store_transfer_fini(ended);
-    secret_blot(body, strlen(body), attempt->call->store->token); /* its errors go to the log */
+    body = transfer->body != NULL ? transfer->body : strdup("");
+    transfer->body = NULL;
+    curl_transfer_fini(transfer);
+    secret_redact(body, strlen(body), attempt->call->store->token); /* error responses are logged */
     if (attempt->stage == STAGE_VERSION) {
-        hear_version(attempt, body);
+        handle_version_response(attempt, body);
     } else {
-        meaning = etcd_meaning((int)status, body, why, sizeof why);
-        hear_call(attempt, meaning, body, why); /* may free the call */
+        meaning = etcd_classify_response((int)status, body, why, sizeof why);
+        handle_etcd_response(attempt, meaning, body, why); /* may free the call */
     }
     free(body);
 }
 
-static void send_to(struct attempt *attempt, const char *path, const char *post)
+static void send_http_request(struct attempt *attempt, const char *path, const char *post)
 {
     struct store *store = attempt->call->store;
-    const char *gateway = store->endpoint[endpoint_of(attempt)].gateway;
+    const char *gateway = store->endpoint[get_endpoint_index(attempt)].gateway;
     char full[96], why[ETCD_DETAIL_MAX];
 
     snprintf(full, sizeof full, "%s%s", post != NULL ? gateway : "", path);
-    if (!store_transfer_run(
-            store, &attempt->transfer, endpoint_of(attempt), full, post, on_store_call_done,
-            store_transfer_keep, &attempt->transfer, why, sizeof why)) {
-        look_elsewhere(attempt);
-        store_call_fail(attempt, why);
+    if (!store_start_etcd_transfer(
+            store, &attempt->transfer, get_endpoint_index(attempt), full, post, on_etcd_http_done,
+            why, sizeof why)) {
+        toggle_dns_cache_use(attempt);
+        fail_attempt_and_try_next_server(attempt, why);
     }
 }
 
-/* What this server has to be asked next. */
-static void advance(struct attempt *attempt)
+/* Sends the next request to one etcd server: the version query, a login, or the call itself. */
+static void send_next_etcd_request(struct attempt *attempt)
 {
     struct store *store = attempt->call->store;
     char why[ETCD_DETAIL_MAX];
 
-    store_transfer_fini(&attempt->transfer);
-    attempt->asked_us = live_now_us();
-    if (store->endpoint[endpoint_of(attempt)].gateway == NULL) {
+    curl_transfer_fini(&attempt->transfer);
+    attempt->sent_us = live_now_us();
+    if (store->endpoint[get_endpoint_index(attempt)].gateway == NULL) {
         attempt->stage = STAGE_VERSION;
-        send_to(attempt, "/version", NULL);
-    } else if (store->token[0] == 0 && !store->no_users) {
+        send_http_request(attempt, "/version", NULL);
+    } else if (store->token[0] == 0 && !store->auth_disabled) {
         attempt->stage = STAGE_TOKEN;
-        if (!store_login_ask(&store->endpoint[endpoint_of(attempt)].login, why, sizeof why)) {
-            store_call_fail(attempt, why);
+        if (!store_start_etcd_login(
+                &store->endpoint[get_endpoint_index(attempt)].login, why, sizeof why)) {
+            fail_attempt_and_try_next_server(attempt, why);
         }
     } else {
         attempt->stage = STAGE_CALL;
         attempt->token = store->n_tokens;
-        send_to(attempt, attempt->call->path, attempt->call->body);
+        send_http_request(attempt, attempt->call->path, attempt->call->body);
     }
 }
 
-/* ---- Who is asked -------------------------------------------------------------------------- */
+/* ---- Server selection ---- */
 
-/* To ask it anew is to give up what it is about to say. */
-static bool is_given_time(const struct attempt *attempt)
+/* Returns true if the request to an etcd server is too recent to resend, which would discard its
+ * response. */
+static bool is_etcd_request_recent(const struct attempt *attempt)
 {
     return attempt->stage != STAGE_FAILED &&
-           live_now_us() - attempt->asked_us < STORE_PATIENCE_MS * INT64_C(1000);
+           live_now_us() - attempt->sent_us < STORE_ATTEMPT_MS * INT64_C(1000);
 }
 
-/* All were asked and say nothing. Two of them may have passed the call on to a leader that is not
- * there any more, and know a better one by now: who was asked first is asked anew. */
-static void ask_anew(struct store_call *call)
+/* Restarts the oldest attempt when all servers have been tried and none has responded. A server may
+ * have forwarded the call to a leader that has failed, and may know the new leader by now. */
+static void resend_oldest_etcd_request(struct store_call *call)
 {
     struct attempt *oldest = NULL;
 
     for (int i = 0; i < call->store->n_endpoints; i++) {
         struct attempt *attempt = &call->attempt[i];
 
-        if (attempt->stage != STAGE_REST && !is_given_time(attempt) &&
-            (oldest == NULL || attempt->asked_us < oldest->asked_us)) {
+        if (attempt->stage != STAGE_IDLE && !is_etcd_request_recent(attempt) &&
+            (oldest == NULL || attempt->sent_us < oldest->sent_us)) {
             oldest = attempt;
         }
     }
-    wait(call, STORE_HEDGE_MS);
+    util_set_timer_ms(&call->timer, STORE_HEDGE_MS);
     if (oldest != NULL) {
-        call->doubtful = call->doubtful || oldest->stage == STAGE_CALL;
+        call->maybe_executed = call->maybe_executed || oldest->stage == STAGE_CALL;
         if (oldest->stage != STAGE_FAILED) {
-            look_elsewhere(oldest);
+            toggle_dns_cache_use(oldest);
         }
-        advance(oldest);
+        send_next_etcd_request(oldest);
     }
 }
 
-static void ask_next(struct store_call *call)
+static void try_next_endpoint(struct store_call *call)
 {
     int n = call->store->n_endpoints;
 
-    while (call->asked < n) {
-        struct attempt *attempt = &call->attempt[(call->first + call->asked++) % n];
+    while (call->n_tried < n) {
+        struct attempt *attempt = &call->attempt[(call->first + call->n_tried++) % n];
 
-        if (attempt->stage == STAGE_REST) {
-            wait(call, STORE_HEDGE_MS);
-            advance(attempt);
+        if (attempt->stage == STAGE_IDLE) {
+            util_set_timer_ms(&call->timer, STORE_HEDGE_MS);
+            send_next_etcd_request(attempt);
             return;
         }
     }
 }
 
-/* Whoever was asked says nothing, or a round is over. */
-static void on_store_call_timer(evutil_socket_t fd, short what, void *arg)
+/* Tries the next etcd server if the current one is slow, or retries all servers after a delay. */
+static void on_etcd_retry_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct store_call *call = arg;
 
     (void)fd;
     (void)what;
-    if (call->asked < call->store->n_endpoints) {
-        ask_next(call);
+    if (call->n_tried < call->store->n_endpoints) {
+        try_next_endpoint(call);
     } else {
-        ask_anew(call);
+        resend_oldest_etcd_request(call);
     }
 }
 
-static bool waits_for_login(const struct store_call *call)
+static bool is_waiting_for_login(const struct store_call *call)
 {
     int i = 0;
 
@@ -322,104 +319,102 @@ static bool waits_for_login(const struct store_call *call)
     return i < call->store->n_endpoints;
 }
 
-/* A new round, which begins with who has let us in. */
-void store_calls_let_in(struct store *store, int endpoint)
+/* Retries all etcd calls that waited for an auth token, beginning at the server that issued it. */
+void store_resume_calls_after_login(struct store *store, int endpoint)
 {
     struct store_call *call;
 
     DL_FOREACH(store->calls, call)
     {
-        if (!waits_for_login(call)) {
+        if (!is_waiting_for_login(call)) {
             continue;
         }
         for (int i = 0; i < store->n_endpoints; i++) {
             if (call->attempt[i].stage == STAGE_TOKEN) {
-                call->attempt[i].stage = STAGE_REST;
+                call->attempt[i].stage = STAGE_IDLE;
             }
         }
         call->first = endpoint;
-        call->asked = 0;
-        ask_next(call);
+        call->n_tried = 0;
+        try_next_endpoint(call);
     }
 }
 
-void store_calls_not_let_in(struct store *store, int endpoint, const char *why)
+void store_handle_etcd_login_error(struct store *store, int endpoint, const char *why)
 {
     struct store_call *call;
 
     DL_FOREACH(store->calls, call)
     {
         if (call->attempt[endpoint].stage == STAGE_TOKEN) {
-            store_call_fail(&call->attempt[endpoint], why);
+            fail_attempt_and_try_next_server(&call->attempt[endpoint], why);
         }
     }
 }
 
-/* A token names a place in etcd's log. Restored from a backup, etcd waits until it gets there
- * again, and does not answer. So a token that has brought no answer for a while is given up. */
-static void doubt_token(struct store *store)
+/* Discards the auth token if calls that use it have had no response for a while. A token contains a
+ * position in etcd's log, and an etcd restored from a backup blocks until it reaches it again. */
+static void drop_token_if_etcd_unresponsive(struct store *store)
 {
     if (store->unanswered_us == 0) {
         store->unanswered_us = live_now_us();
-    } else if (live_now_us() - store->unanswered_us > TOKEN_SILENT_US) {
+    } else if (live_now_us() - store->unanswered_us > TOKEN_TIMEOUT_US) {
         explicit_bzero(store->token, sizeof store->token);
         store->unanswered_us = 0;
     }
 }
 
-struct store_call *store_call_start(
-    struct store *store, const char *path, char *body, store_done_fn *done, void *arg)
+struct store_call *store_start_etcd_call(
+    struct store *store, const char *path, char *body, bool refusal_is_final, store_done_fn *done,
+    void *arg)
 {
     struct store_call *call = calloc(1, sizeof *call);
 
     call->store = store;
     call->path = path;
-    if (needs_token(call)) {
-        doubt_token(store);
+    if (needs_etcd_auth_token(call)) {
+        drop_token_if_etcd_unresponsive(store);
     }
     call->body = body;
+    call->refusal_is_final = refusal_is_final;
     call->done = done;
     call->arg = arg;
-    call->first = store->good;
+    call->first = store->last_good;
     for (int i = 0; i < store->n_endpoints; i++) {
         call->attempt[i].call = call;
     }
-    event_assign(&call->timer, live_base(store->live), -1, 0, on_store_call_timer, call);
+    event_assign(&call->timer, store->live->base, -1, 0, on_etcd_retry_timer, call);
     DL_APPEND(store->calls, call);
-    wait(call, 0);
+    util_set_timer_ms(&call->timer, 0);
     return call;
 }
 
-void store_call_take_no(struct store_call *call)
-{
-    call->takes_no = true;
-}
-
-void store_call_stop(struct store_call *call)
+void store_cancel_and_free_etcd_call(struct store_call *call)
 {
     if (call == NULL) {
         return;
     }
     DL_DELETE(call->store->calls, call);
     for (int i = 0; i < call->store->n_endpoints; i++) {
-        store_transfer_fini(&call->attempt[i].transfer);
+        curl_transfer_fini(&call->attempt[i].transfer);
     }
     event_del(&call->timer);
     free(call->body);
     free(call);
 }
 
-void store_say_silence(const struct store_call *call, int64_t timeout_ms, char *text, size_t size)
+void store_format_etcd_timeout_error(
+    const struct store_call *call, int64_t timeout_ms, char *text, size_t size)
 {
     const char *why = "";
 
-    if (call != NULL && call->why[0] != 0) { /* also where it is tried again since */
+    if (call != NULL && call->why[0] != 0) { /* report the last error even if a retry is running */
         why = call->why;
-    } else if (call != NULL && waits_for_login(call)) {
-        why = "a login there is still under way";
+    } else if (call != NULL && is_waiting_for_login(call)) {
+        why = "the login to etcd is still in progress";
     }
 
     snprintf(
-        text, size, "no answer from the store within %.6g s%s%s", (double)timeout_ms / 1000,
+        text, size, "no answer from etcd within %.6g s%s%s", (double)timeout_ms / 1000,
         why[0] != 0 ? "; " : "", why);
 }

@@ -1,35 +1,29 @@
-/* One call to the lease store: etcd. */
+/* Implements WORLD_STORE requests: one call to etcd, or one watch. */
 #include "live/etcd/store.h"
-#include "live/internal.h"
+#include "live/request.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 
 struct store_request {
     struct live_request head;
     struct kv_call *wanted;
-    int64_t whole_ms;
+    int64_t timeout_ms;
     struct store_call *call;
-    struct store_stream *stream; /* of a watch */
+    struct store_stream *stream; /* etcd watch; NULL for other requests */
     char text[ETCD_DETAIL_MAX + 320];
 };
 
-static struct store_request *store_request_of(struct live_request *request)
+static const char *get_etcd_key_prefix(struct live *live)
 {
-    return (struct store_request *)request;
-}
-
-static const char *prefix_of(struct live *live)
-{
-    return config_etcd(live_config(live))->prefix;
+    return config_etcd(live->config)->prefix;
 }
 
 static void on_etcd_answer(
     void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
 {
-    struct store_request *asked = arg;
+    struct store_request *pending = arg;
     struct kv_answer answer = {0};
     char from[300], detail[ETCD_DETAIL_MAX];
     struct world_result result = {.code = -1, .detail = detail, .out = from, .answer = &answer};
@@ -38,81 +32,80 @@ static void on_etcd_answer(
     if (meaning == ETCD_REFUSED) {
         result.outcome = WORLD_FAIL;
         snprintf(detail, sizeof detail, "%s", text);
-    } else if (etcd_hear(
-                   prefix_of(asked->head.live), asked->wanted, meaning, text, &answer, detail,
-                   sizeof detail)) {
+    } else if (etcd_parse_response(
+                   get_etcd_key_prefix(pending->head.live), pending->wanted, meaning, text, &answer,
+                   detail, sizeof detail)) {
         result.outcome = WORLD_OK;
         result.detail = "answered";
     }
-    live_request_end(&asked->head, &result);
+    live_request_end(&pending->head, &result);
     kv_answer_fini(&answer);
 }
 
-static void on_etcd_news(void *arg, bool over, const char *text)
+static void on_etcd_watch_event(void *arg, bool ended)
 {
-    struct store_request *asked = arg;
+    struct store_request *pending = arg;
 
-    (void)text;
-    store_stream_stop(asked->stream);
-    asked->stream = NULL;
-    if (!over) { /* else the read after the deadline finds another server */
-        live_request_say(&asked->head, WORLD_OK, -1, "news");
+    store_stop_etcd_watch(pending->stream);
+    pending->stream = NULL;
+    if (!ended) { /* a broken etcd watch times out, and the next read tries another server */
+        live_request_end_printf(&pending->head, WORLD_OK, -1, "a watched key has changed");
     }
 }
 
-static bool store_request_start(
+static bool start_etcd_request(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
-    struct store_request *asked = store_request_of(request);
+    struct store_request *pending = (struct store_request *)request;
     struct live *live = request->live;
     const char *path;
     char *body;
 
-    if (live->store == NULL && (live->store = store_new(live, why, why_size)) == NULL) {
+    if (live->store == NULL &&
+        (live->store = store_create_etcd_client(live, why, why_size)) == NULL) {
         return false;
     }
-    asked->wanted = wanted->u.store.call;
-    asked->wanted->refs++;
-    asked->whole_ms = wanted->u.store.whole_ms;
-    body = etcd_ask(prefix_of(live), asked->wanted, &path);
-    if (asked->wanted->kind == KV_WATCH) {
-        asked->stream = store_stream_start(live->store, body, on_etcd_news, asked);
+    pending->wanted = wanted->u.store.call;
+    pending->wanted->refs++;
+    pending->timeout_ms = wanted->u.store.total_timeout_ms;
+    body = etcd_build_request(get_etcd_key_prefix(live), pending->wanted, &path);
+    if (pending->wanted->kind == KV_WATCH) {
+        pending->stream = store_start_etcd_watch(live->store, body, on_etcd_watch_event, pending);
         return true;
     }
-    asked->call = store_call_start(live->store, path, body, on_etcd_answer, asked);
-    if (asked->wanted->takes_no) {
-        store_call_take_no(asked->call);
-    }
+    pending->call = store_start_etcd_call(
+        live->store, path, body, pending->wanted->refusal_is_final, on_etcd_answer, pending);
     return true;
 }
 
-static void store_request_at_deadline(struct live_request *request, struct world_result *result)
+static void on_etcd_request_timeout(struct live_request *request, struct world_result *result)
 {
-    struct store_request *asked = store_request_of(request);
+    struct store_request *pending = (struct store_request *)request;
 
-    store_say_silence(asked->call, asked->whole_ms, asked->text, sizeof asked->text);
-    result->detail = asked->text;
+    store_format_etcd_timeout_error(
+        pending->call, pending->timeout_ms, pending->text, sizeof pending->text);
+    result->detail = pending->text;
 }
 
-static void store_request_stop(struct live_request *request)
+static void stop_etcd_request(struct live_request *request)
 {
-    struct store_request *asked = store_request_of(request);
+    struct store_request *pending = (struct store_request *)request;
 
-    store_call_stop(asked->call);
-    store_stream_stop(asked->stream);
-    kv_call_drop(asked->wanted);
+    store_cancel_and_free_etcd_call(pending->call);
+    store_stop_etcd_watch(pending->stream);
+    kv_call_unref(pending->wanted);
 }
 
 const struct live_kind live_kind_store = {
     .size = sizeof(struct store_request),
-    .start = store_request_start,
-    .stop = store_request_stop,
+    .start = start_etcd_request,
+    .stop = stop_etcd_request,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = store_request_at_deadline,
+    .at_deadline = on_etcd_request_timeout,
 };
 
-/* Containers share the kernel's boot id, but each has a network of its own. */
-uint32_t live_machine(void)
+/* Combines the boot ID with the network namespace, because containers share the boot ID. */
+uint32_t live_hash_boot_id_and_netns(void)
 {
     FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
     struct stat network;

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct page {                       /* the GETs to one endpoint: /debug/vars, then /metrics */
-    struct store_transfer transfer; /* first */
+struct page {                      /* fetches /debug/vars, then /metrics, from one endpoint */
+    struct curl_transfer transfer; /* must be first: libcurl callbacks cast it */
     struct store_survey *survey;
     int endpoint;
 };
@@ -17,20 +17,20 @@ struct store_survey {
     store_survey_fn *done;
     void *arg;
     struct event end;
-    int open; /* calls and pages under way */
+    int n_running; /* number of etcd health queries in progress */
     struct store_call *members, *status;
     struct page page[STORE_ENDPOINTS_MAX];
     struct etcd_report report;
 };
 
-static void end_part(struct store_survey *survey)
+static void count_finished_etcd_query(struct store_survey *survey)
 {
-    if (--survey->open == 0) {
+    if (--survey->n_running == 0) {
         event_active(&survey->end, EV_TIMEOUT, 0);
     }
 }
 
-static void on_survey_end(evutil_socket_t fd, short what, void *arg)
+static void deliver_etcd_health_report(evutil_socket_t fd, short what, void *arg)
 {
     struct store_survey *survey = arg;
     struct etcd_report *report = &survey->report;
@@ -38,132 +38,124 @@ static void on_survey_end(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     if (survey->members != NULL) {
-        store_say_silence(survey->members, STORE_SURVEY_MS, report->error, sizeof report->error);
+        store_format_etcd_timeout_error(
+            survey->members, STORE_SURVEY_MS, report->error, sizeof report->error);
     }
     survey->done(survey->arg, report);
-    store_survey_cancel(survey);
+    store_cancel_etcd_health_check(survey);
 }
 
-/* ---- The cluster ---------------------------------------------------------------------------- */
-
-static void on_members(void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
+static void on_etcd_member_list_response(
+    void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
 {
     struct store_survey *survey = arg;
     struct etcd_report *report = &survey->report;
 
     if (meaning == ETCD_GOOD) {
-        etcd_read_members(text, report);
+        etcd_parse_member_list(text, report);
     }
     text_copy(report->listed_by, sizeof report->listed_by, endpoint);
     text_copy(
-        report->error, sizeof report->error, meaning == ETCD_REFUSED ? text : "the list is empty");
-    store_call_stop(survey->members);
+        report->error, sizeof report->error,
+        meaning == ETCD_REFUSED ? text : "etcd returned an empty member list");
+    store_cancel_and_free_etcd_call(survey->members);
     survey->members = NULL;
-    end_part(survey);
+    count_finished_etcd_query(survey);
 }
 
-static void on_status(void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
+static void on_etcd_status_response(
+    void *arg, enum etcd_meaning meaning, const char *text, const char *endpoint)
 {
     struct store_survey *survey = arg;
 
     (void)endpoint;
     if (meaning == ETCD_GOOD) {
-        etcd_read_status(text, &survey->report);
+        etcd_parse_status_alarms(text, &survey->report);
     }
-    store_call_stop(survey->status);
+    store_cancel_and_free_etcd_call(survey->status);
     survey->status = NULL;
-    end_part(survey);
+    count_finished_etcd_query(survey);
 }
 
-static struct store_call *start_call(
-    struct store_survey *survey, const char *path, store_done_fn *done)
-{
-    struct store_call *call = store_call_start(survey->store, path, strdup("{}"), done, survey);
-
-    store_call_take_no(call);
-    return call;
-}
-
-/* ---- Each endpoint -------------------------------------------------------------------------- */
-
-static void get_page(struct page *page, const char *path, curl_done_fn *done)
+static void fetch_etcd_diagnostic_page(struct page *page, const char *path, curl_done_fn *done)
 {
     char why[ETCD_DETAIL_MAX];
 
-    store_transfer_fini(&page->transfer);
-    if (!store_transfer_run(
-            page->survey->store, &page->transfer, page->endpoint, path, NULL, done,
-            store_transfer_keep, &page->transfer, why, sizeof why)) {
-        end_part(page->survey);
+    curl_transfer_fini(&page->transfer);
+    if (!store_start_etcd_transfer(
+            page->survey->store, &page->transfer, page->endpoint, path, NULL, done, why,
+            sizeof why)) {
+        count_finished_etcd_query(page->survey);
     }
 }
 
-static void on_metrics(struct curl_transfer *transfer, CURLcode code)
+static void on_metrics_response(struct curl_transfer *transfer, CURLcode code)
 {
     struct page *page = (struct page *)transfer;
 
     if (code == CURLE_OK && page->transfer.body != NULL) {
-        etcd_read_metrics(page->transfer.body, &page->survey->report.server[page->endpoint]);
+        etcd_parse_metrics(page->transfer.body, &page->survey->report.server[page->endpoint]);
     }
-    end_part(page->survey);
+    count_finished_etcd_query(page->survey);
 }
 
-static void on_vars(struct curl_transfer *transfer, CURLcode code)
+static void on_debug_vars_response(struct curl_transfer *transfer, CURLcode code)
 {
     struct page *page = (struct page *)transfer;
     struct etcd_server *server = &page->survey->report.server[page->endpoint];
 
     if (code != CURLE_OK) {
-        end_part(page->survey);
+        count_finished_etcd_query(page->survey);
         return;
     }
     server->silent = false;
-    etcd_read_vars(page->transfer.body != NULL ? page->transfer.body : "", server);
-    get_page(page, "/metrics", on_metrics);
+    etcd_parse_debug_vars(page->transfer.body != NULL ? page->transfer.body : "", server);
+    fetch_etcd_diagnostic_page(page, "/metrics", on_metrics_response);
 }
 
-/* ---- Life ----------------------------------------------------------------------------------- */
-
-struct store_survey *store_survey_start(struct live *live, store_survey_fn *done, void *arg)
+struct store_survey *store_start_etcd_health_check(
+    struct live *live, store_survey_fn *done, void *arg)
 {
     struct store_survey *survey = calloc(1, sizeof *survey);
     struct etcd_report *report = &survey->report;
-    struct timeval limit = {STORE_SURVEY_MS / 1000, 0};
 
     survey->done = done;
     survey->arg = arg;
-    event_assign(&survey->end, live_base(live), -1, 0, on_survey_end, survey);
-    event_add(&survey->end, &limit);
+    event_assign(&survey->end, live->base, -1, 0, deliver_etcd_health_report, survey);
+    util_set_timer_ms(&survey->end, STORE_SURVEY_MS);
     if (live->store == NULL) {
-        live->store = store_new(live, report->error, sizeof report->error);
+        live->store = store_create_etcd_client(live, report->error, sizeof report->error);
     }
     survey->store = live->store;
     if (survey->store == NULL) {
         return survey;
     }
     report->n_servers = survey->store->n_endpoints;
-    survey->open = 2 + report->n_servers;
-    survey->members = start_call(survey, "/cluster/member/list", on_members);
-    survey->status = start_call(survey, "/maintenance/status", on_status);
+    survey->n_running = 2 + report->n_servers;
+    survey->members = store_start_etcd_call(
+        survey->store, "/cluster/member/list", strdup("{}"), true, on_etcd_member_list_response,
+        survey);
+    survey->status = store_start_etcd_call(
+        survey->store, "/maintenance/status", strdup("{}"), true, on_etcd_status_response, survey);
     for (int i = 0; i < report->n_servers; i++) {
         text_copy(report->server[i].url, ETCD_URL_MAX, survey->store->endpoint[i].url);
         report->server[i].silent = true;
         survey->page[i].survey = survey;
         survey->page[i].endpoint = i;
-        get_page(&survey->page[i], "/debug/vars", on_vars);
+        fetch_etcd_diagnostic_page(&survey->page[i], "/debug/vars", on_debug_vars_response);
     }
     return survey;
 }
 
-void store_survey_cancel(struct store_survey *survey)
+void store_cancel_etcd_health_check(struct store_survey *survey)
 {
     if (survey == NULL) {
         return;
     }
-    store_call_stop(survey->members);
-    store_call_stop(survey->status);
+    store_cancel_and_free_etcd_call(survey->members);
+    store_cancel_and_free_etcd_call(survey->status);
     for (int i = 0; i < survey->report.n_servers; i++) {
-        store_transfer_fini(&survey->page[i].transfer);
+        curl_transfer_fini(&survey->page[i].transfer);
     }
     event_del(&survey->end);
     free(survey);

@@ -1,21 +1,22 @@
-/* Asks etcd about itself: the cluster for its members and alarms, and each configured endpoint for
- * its size and history. Nothing is written, and no question goes through etcd's raft log. */
+/* Queries etcd's own health: the cluster's members and alarms, and the database size and history of
+ * each configured endpoint. Nothing is written, and no query goes through etcd's raft log. */
 #ifndef BATON_LIVE_ETCD_STORE_SURVEY_H
 #define BATON_LIVE_ETCD_STORE_SURVEY_H
 
 #include "live/etcd/gateway/report.h"
 
-#define STORE_SURVEY_MS 3000 /* a survey ends after this time, with what it has */
+#define STORE_SURVEY_MS 3000 /* timeout of the etcd health check; the report is then partial */
 
 struct live;
 struct store_survey;
 
-/* `report` is valid during the call. The survey is freed after it. */
+/* Receives etcd's health report, valid only during the callback. The check is freed afterwards. */
 typedef void store_survey_fn(void *arg, const struct etcd_report *report);
 
-/* The configuration must have an <etcd>. `done` is never called from within. */
-struct store_survey *store_survey_start(struct live *live, store_survey_fn *done, void *arg);
-/* `done` will not be called. NULL is fine. */
-void store_survey_cancel(struct store_survey *survey);
+/* Starts a health check of etcd. `done` is never called before this function returns. */
+struct store_survey *store_start_etcd_health_check(
+    struct live *live, store_survey_fn *done, void *arg);
+/* Cancels and frees an etcd health check without calling `done`. Accepts NULL. */
+void store_cancel_etcd_health_check(struct store_survey *survey);
 
 #endif

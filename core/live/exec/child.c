@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "live/exec/runner_link.h"
 #include "live/exec/streams.h"
+#include "live/util.h"
 #include "system/reaper.h"
 #include "system/spawn.h"
 
@@ -18,15 +19,15 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define CHILD_POLL_MS 50 /* where no pidfd can be had */
+#define CHILD_POLL_MS 50 /* polling interval if no pidfd is available */
 
 struct child {
     struct children *all;
-    pid_t pid;   /* 0: another user's, whom the runner looks after */
-    int watched; /* pidfd, or the link to the runner */
+    pid_t pid;   /* child's PID; 0 if baton-runner started it as another user */
+    int watched; /* pidfd, or the socket on which baton-runner reports the exit */
     struct event *exited, *term;
     struct streams streams;
-    bool sweep, reaped, termed, stopped;
+    bool sweep, reaped, timed_out, stopped;
     child_done_fn *done;
     void *arg;
     struct child *prev, *next;
@@ -37,9 +38,9 @@ struct children {
     struct child *list;
 };
 
-/* ---- Its end ------------------------------------------------------------------------- */
+/* ---- Exit of a child ---- */
 
-static void child_close(struct child *child)
+static void close_child_streams(struct child *child)
 {
     streams_close(&child->streams);
     if (child->term != NULL) {
@@ -50,7 +51,7 @@ static void child_close(struct child *child)
 
 static void child_free(struct child *child)
 {
-    child_close(child);
+    close_child_streams(child);
     event_free(child->exited);
     if (child->watched >= 0) {
         close(child->watched);
@@ -60,20 +61,20 @@ static void child_free(struct child *child)
     free(child);
 }
 
-void child_peek(const struct child *child, struct child_result *result)
+void child_peek_output(const struct child *child, struct child_result *result)
 {
-    *result = (struct child_result){.code = -1, .termed = child->termed};
-    streams_peek(&child->streams, result);
+    *result = (struct child_result){.code = -1, .timed_out = child->timed_out};
+    streams_peek_output(&child->streams, result);
 }
 
-/* Has it ended? Also where nobody can tell how: it is gone. */
-static bool child_ended(struct child *child, siginfo_t *info)
+/* Returns true if the child has ended, even if its exit status is unknown. */
+static bool has_child_ended(struct child *child, siginfo_t *info)
 {
-    return child->pid > 0 ? spawn_ended(child->pid, child->sweep || child->stopped, info)
-                          : runner_ended(child->watched, info);
+    return child->pid > 0 ? spawn_try_reap(child->pid, child->sweep || child->stopped, info)
+                          : runner_has_program_exited(child->watched, info);
 }
 
-static void on_exited(evutil_socket_t fd, short what, void *arg)
+static void on_child_exited(evutil_socket_t fd, short what, void *arg)
 {
     struct child *child = arg;
     struct child_result result;
@@ -81,13 +82,13 @@ static void on_exited(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
-    if (!child_ended(child, &info)) {
+    if (!has_child_ended(child, &info)) {
         return;
     }
     if (child->done != NULL) {
         event_del(child->exited);
         streams_drain(&child->streams);
-        child_peek(child, &result);
+        child_peek_output(child, &result);
         if (info.si_code == CLD_EXITED) {
             result.code = info.si_status;
         } else if (info.si_pid != 0) {
@@ -98,67 +99,66 @@ static void on_exited(evutil_socket_t fd, short what, void *arg)
     child_free(child);
 }
 
-static void on_term(evutil_socket_t fd, short what, void *arg)
+static void on_sigterm_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct child *child = arg;
 
     (void)fd;
     (void)what;
-    child->termed = true;
+    child->timed_out = true;
     if (child->pid > 0) {
         kill(-child->pid, SIGTERM);
     } else {
-        runner_tell(child->watched, RUNNER_TERM);
+        runner_send_control_byte(child->watched, RUNNER_TERM);
     }
 }
 
 bool child_write(struct child *child, const char *data, size_t len)
 {
-    return streams_write(&child->streams, data, len);
+    return streams_queue_stdin_data(&child->streams, data, len);
 }
 
-void child_release(struct child *child)
+void child_detach_and_close_pipes(struct child *child)
 {
     if (child != NULL) {
         assert(!child->stopped);
         child->stopped = true;
         child->done = NULL;
-        child_close(child);
+        close_child_streams(child);
     }
 }
 
-void child_stop(struct child *child)
+void child_kill_and_detach(struct child *child)
 {
     if (child == NULL) {
         return;
     }
     if (child->pid == 0) {
-        runner_tell(child->watched, RUNNER_STOP);
+        runner_send_control_byte(child->watched, RUNNER_STOP);
     } else if (child->reaped) {
         reaper_stop(child->pid);
     } else {
-        spawn_kill(child->pid);
+        spawn_kill_process_group(child->pid);
     }
-    child_release(child);
+    child_detach_and_close_pipes(child);
 }
 
-/* ---- Its start ----------------------------------------------------------------------- */
+/* ---- Start of a child ---- */
 
-static bool watch_end(struct child *child, int64_t term_ms)
+static bool watch_child_exit(struct child *child, int64_t term_ms)
 {
     struct event_base *base = child->all->base;
     struct timeval poll = {0, CHILD_POLL_MS * 1000L};
-    struct timeval term = {term_ms / 1000, term_ms % 1000 * 1000};
 
     if (child->pid > 0) {
         child->watched = pidfd_open(child->pid, 0);
     }
     child->exited = event_new(
-        base, child->watched, child->watched >= 0 ? EV_READ | EV_PERSIST : EV_PERSIST, on_exited,
-        child);
+        base, child->watched, child->watched >= 0 ? EV_READ | EV_PERSIST : EV_PERSIST,
+        on_child_exited, child);
     if (term_ms > 0) {
-        child->term = event_new(base, -1, 0, on_term, child);
-        event_add(child->term, &term);
+        child->term = event_new(base, -1, 0, on_sigterm_timer, child);
+        util_set_timer_ms(child->term, term_ms);
     }
     return event_add(child->exited, child->watched >= 0 ? NULL : &poll) == 0;
 }
@@ -170,7 +170,8 @@ static bool spawn_child(
     int failed;
 
     if (setup->runner != NULL) {
-        child->watched = runner_start(setup->runner, &setup->program, pipes, why, why_size);
+        child->watched =
+            runner_request_program_spawn(setup->runner, &setup->program, pipes, why, why_size);
         return child->watched >= 0;
     }
     failed = spawn_program(&setup->program, pipes, &child->pid);
@@ -183,18 +184,19 @@ static bool spawn_child(
 struct child *child_start(
     struct children *children, const struct child_setup *setup, char *why, size_t why_size)
 {
-    const char *file = setup->input_len > 0 || setup->talks ? NULL
-                       : setup->input_file != NULL          ? setup->input_file
-                                                            : "/dev/null";
+    const char *file = setup->input_len > 0 || setup->keep_stdin ? NULL
+                       : setup->input_file != NULL               ? setup->input_file
+                                                                 : "/dev/null";
     struct spawn_pipes pipes;
     struct child *child;
-    int words;
+    int argc;
 
-    for (words = 0; setup->program.argv[words] != NULL; words++) {
+    for (argc = 0; setup->program.argv[argc] != NULL; argc++) {
     }
-    if (words == 0 || words > SPAWN_WORDS_MAX) {
+    if (argc == 0 || argc > SPAWN_ARGS_MAX) {
         snprintf(
-            why, why_size, "%s", words == 0 ? "no program named" : "too many words in a command");
+            why, why_size, "%s",
+            argc == 0 ? "the command is empty" : "the command has too many arguments");
         return NULL;
     }
     child = calloc(1, sizeof *child);
@@ -202,8 +204,10 @@ struct child *child_start(
     streams_init(&child->streams, children->base, setup);
     child->sweep = setup->program.sweep;
     child->reaped = setup->program.reaped;
-    if (!spawn_pipes_make(&pipes, file)) {
-        snprintf(why, why_size, "no pipe for %s: %s", setup->program.argv[0], strerror(errno));
+    if (!spawn_pipes_create(&pipes, file)) {
+        snprintf(
+            why, why_size, "can't create pipes for %s: %s", setup->program.argv[0],
+            strerror(errno));
         spawn_pipes_close(&pipes);
         free(child);
         return NULL;
@@ -214,9 +218,10 @@ struct child *child_start(
         return NULL;
     }
     DL_APPEND(children->list, child);
-    if (!watch_end(child, setup->term_ms) || !streams_watch(&child->streams, setup, &pipes)) {
+    if (!watch_child_exit(child, setup->term_ms) ||
+        !streams_register_pipe_events(&child->streams, setup, &pipes)) {
         snprintf(why, why_size, "can't watch %s: %s", setup->program.argv[0], strerror(errno));
-        child_stop(child);
+        child_kill_and_detach(child);
         spawn_pipes_close(&pipes);
         return NULL;
     }
@@ -226,7 +231,7 @@ struct child *child_start(
     return child;
 }
 
-/* ---- All of them --------------------------------------------------------------------- */
+/* ---- List of children ---- */
 
 struct children *children_new(struct event_base *base)
 {
@@ -236,12 +241,7 @@ struct children *children_new(struct event_base *base)
     return children;
 }
 
-struct event_base *children_base(const struct children *children)
-{
-    return children->base;
-}
-
-void children_free(struct children *children, int patience_ms)
+void children_free(struct children *children, int timeout_ms)
 {
     const struct timespec pause = {0, 5000000};
     struct child *child, *next;
@@ -254,13 +254,13 @@ void children_free(struct children *children, int patience_ms)
     DL_FOREACH(children->list, child)
     {
         if (!child->stopped) {
-            child_stop(child);
+            child_kill_and_detach(child);
         }
     }
     for (waited_ms = 0; children->list != NULL; waited_ms += 5) {
         DL_FOREACH_SAFE(children->list, child, next)
         {
-            if (child_ended(child, &info) || waited_ms >= patience_ms) {
+            if (has_child_ended(child, &info) || waited_ms >= timeout_ms) {
                 child_free(child);
             }
         }
@@ -271,9 +271,9 @@ void children_free(struct children *children, int patience_ms)
     free(children);
 }
 
-/* ---- Words about it ------------------------------------------------------------------ */
+/* ---- Formatting results ---- */
 
-void child_last_line(const char *text, size_t len, char *line, size_t size)
+void child_copy_last_line(const char *text, size_t len, char *line, size_t size)
 {
     size_t end = len, begin, n = 0;
 
@@ -286,19 +286,19 @@ void child_last_line(const char *text, size_t len, char *line, size_t size)
         line[n++] = (char)(text[begin] != 0 ? text[begin] : ' ');
     }
     line[n] = 0;
-    text_plain(line, "");
-    text_mend(line);
+    text_replace_controls(line, "");
+    text_repair_utf8(line);
 }
 
-void child_say(const struct child_result *result, char *text, size_t size)
+void child_format_exit_status(const struct child_result *result, char *text, size_t size)
 {
     char line[160];
 
-    child_last_line(result->err, result->err_len, line, sizeof line);
+    child_copy_last_line(result->err, result->err_len, line, sizeof line);
     if (result->signal != 0) {
         snprintf(text, size, "killed by signal %d (%s)", result->signal, strsignal(result->signal));
     } else if (result->code < 0) {
-        snprintf(text, size, "its exit status is unknown");
+        snprintf(text, size, "the program's exit status is unknown");
     } else if (line[0] != 0) {
         snprintf(text, size, "exit %d: %s", result->code, line);
     } else {

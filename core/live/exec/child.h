@@ -1,13 +1,12 @@
-/* Child processes on the loop.
+/* Runs child processes on the event loop.
  *
- * A child is a session and process group of its own, in directory /, with the environment
- * given, three pipes and no other descriptor. It is started by posix_spawn, which shares
- * the memory of the daemon until exec and copies nothing. A child ends by `done`, once, or by
- * child_stop, after which `done` isn't called. Reaping is done here, by pidfd; or by the runner
- * that has started it, which tells of the end.
+ * Each child has its own session and process group, / as its directory, the given environment,
+ * three pipes and no other descriptor. It is started by posix_spawn, which does not copy the
+ * daemon's memory. `done` is called once when the child ends, unless child_kill_and_detach was
+ * called first. The child is reaped here through a pidfd, or by the runner that started it and
+ * reports its exit.
  *
- * SIGPIPE must be ignored in this process (live_new does that).
- */
+ * SIGPIPE must be ignored in this process; live_new does that. */
 #ifndef BATON_LIVE_EXEC_CHILD_H
 #define BATON_LIVE_EXEC_CHILD_H
 
@@ -24,68 +23,67 @@ struct child;
 struct runner_link;
 
 struct child_result {
-    int code;        /* exit code; -1: a signal, or somebody else reaped it */
-    int signal;      /* that killed it, or 0 */
-    bool termed;     /* term_ms had passed: it was asked to end */
-    bool cut;        /* some output was thrown away */
-    const char *out; /* never NULL, ends with 0 */
+    int code;        /* exit code; -1: killed by a signal, or reaped elsewhere */
+    int signal;      /* signal that killed the child, or 0 */
+    bool timed_out;  /* term_ms expired, and the child was sent SIGTERM */
+    bool truncated;  /* the output was truncated */
+    const char *out; /* captured stdout; never NULL, NUL-terminated */
     size_t out_len;
     const char *err;
     size_t err_len;
 };
 
 typedef void child_done_fn(void *arg, const struct child_result *result);
-typedef void child_heard_fn(void *arg, const char *out, size_t len);
+typedef void child_output_fn(void *arg, const char *out, size_t len);
 
 struct child_setup {
     struct program program;
     const char *input;
     size_t input_len;
-    bool talks;        /* its standard input stays open, for more input */
-    size_t output_max; /* of each of output and errors */
-    size_t errors_min; /* at least this much of the errors is kept, whatever output_max says */
-    int64_t term_ms;   /* the group gets SIGTERM then; 0: never */
-    struct runner_link *runner; /* NULL, or by whom it is started, as that one's user */
-    const char *input_file;     /* NULL, or its standard input; then `input` is not */
+    bool keep_stdin;            /* keep stdin open for child_write */
+    size_t output_max;          /* bytes to keep of stdout, and of stderr */
+    size_t errors_min;          /* bytes of stderr to keep even if output_max is smaller */
+    int64_t term_ms;            /* delay until the process group gets SIGTERM; 0: never */
+    struct runner_link *runner; /* starts the child as the runner's user; may be NULL */
+    const char *input_file;     /* file to use as stdin if there is no `input`; may be NULL */
     child_done_fn *done;
     void *arg;
-    child_heard_fn *heard; /* NULL, or told of standard output as it comes, all of it; may not stop
-                              the child */
-    child_heard_fn *heard_errors; /* the same for standard error */
-    void *heard_arg;
+    child_output_fn *on_stdout; /* optional callback for stdout data; must not stop the child */
+    child_output_fn *on_stderr; /* like on_stdout, for stderr */
+    void *output_arg;
 };
 
-#define CHILD_CODE_NOT_RUN(code) ((code) == 126 || (code) == 127) /* what sh says */
+/* sh's exit codes for "can't execute" and "not found". */
+#define CHILD_CODE_NOT_RUN(code) ((code) == 126 || (code) == 127)
 
 struct children *children_new(struct event_base *base);
 
-struct event_base *children_base(const struct children *children);
+/* Kills all process groups and waits at most `timeout_ms` for the children. Calls no `done`. */
+void children_free(struct children *children, int timeout_ms);
 
-/* Kills all groups, waits for the children for at most `patience_ms`. `done` isn't called. */
-void children_free(struct children *children, int patience_ms);
-
-/* Copies everything but argv[0]'s file. NULL with a sentence in `why` if it can't be run.
- * `done` is never called from within. */
+/* Starts a child process; `setup` need not outlive the call. Returns NULL with a message in `why`
+ * on failure. `done` is never called before this function returns. */
 struct child *child_start(
     struct children *children, const struct child_setup *setup, char *why, size_t why_size);
 
-/* SIGKILL to the group (where it is reaped, to all that it started), no `done`; reaped in the
- * background. The child is gone for the caller. NULL is fine. */
-void child_stop(struct child *child);
+/* Sends SIGKILL to the child's process group or, with program.reaped, to all its descendants.
+ * `done` is not called, and the caller must not use `child` again. Accepts NULL. */
+void child_kill_and_detach(struct child *child);
 
-/* As child_stop, but only its streams are closed: it is left to end by itself. NULL is fine. */
-void child_release(struct child *child);
+/* Like child_kill_and_detach, but only closes the pipes and lets the child exit by itself. Accepts
+ * NULL. */
+void child_detach_and_close_pipes(struct child *child);
 
-/* More input for one that talks. False: its stdin is closed, or too much waits already. */
+/* Queues data for stdin (needs keep_stdin). Returns false if stdin is closed or the buffer full. */
 bool child_write(struct child *child, const char *data, size_t len);
 
-/* What it has said so far. */
-void child_peek(const struct child *child, struct child_result *result);
+/* Fills `result` with the output that the child has produced so far. */
+void child_peek_output(const struct child *child, struct child_result *result);
 
-/* "exit 3: last line of its errors", "killed by signal 9 (Killed)". */
-void child_say(const struct child_result *result, char *text, size_t size);
+/* Formats a child's result: "exit 3: <last line of stderr>", or "killed by signal 9 (Killed)". */
+void child_format_exit_status(const struct child_result *result, char *text, size_t size);
 
-/* The last line of `text` that isn't empty, without control characters. "" if none. */
-void child_last_line(const char *text, size_t len, char *line, size_t size);
+/* Copies the last non-empty line of `text` to `line`, without control characters; "" if none. */
+void child_copy_last_line(const char *text, size_t len, char *line, size_t size);
 
 #endif

@@ -1,8 +1,8 @@
-/* A program on the controller itself.
+/* Implements WORLD_EXEC requests that run a program on the controller itself.
  *
- * It gets SIGTERM shortly before its deadline, so that it can tidy up, and is killed with its whole
- * process group at the deadline. The result is WORLD_UNKNOWN if the program did not end in time,
- * could not be run (126, 127), or was killed by a signal. */
+ * The program gets SIGTERM shortly before its deadline so that it can clean up, and its process
+ * group is killed at the deadline. The result is WORLD_UNKNOWN if the program timed out, could not
+ * be run (exit code 126 or 127), or was killed by a signal. */
 #include "base/text.h"
 #include "live/exec/child.h"
 #include "live/request.h"
@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define EXEC_ERRORS_MIN 2048 /* bytes, for the sentence of what went wrong */
-#define EXEC_GRACE_MS   1000 /* at most, between SIGTERM and SIGKILL */
+#define EXEC_ERRORS_MIN 2048 /* minimum bytes of stderr kept for the error message */
+#define EXEC_GRACE_MS   1000 /* maximum delay between SIGTERM and SIGKILL */
 
 struct exec {
     struct live_request head;
@@ -21,16 +21,16 @@ struct exec {
     char **secrets;
 };
 
-static void copy_child_output(
+static void copy_redacted_child_output(
     const struct exec *exec, const struct child_result *child, struct world_result *result)
 {
-    secrets_blot(exec->secrets, (char *)child->out, child->out_len);
-    secrets_blot(exec->secrets, (char *)child->err, child->err_len);
+    secrets_redact(exec->secrets, (char *)child->out, child->out_len);
+    secrets_redact(exec->secrets, (char *)child->err, child->err_len);
     result->out = child->out;
     result->out_len = child->out_len;
     result->err = child->err;
     result->err_len = child->err_len;
-    result->cut = child->cut;
+    result->truncated = child->truncated;
 }
 
 static void on_exec_ended(void *arg, const struct child_result *child)
@@ -40,13 +40,13 @@ static void on_exec_ended(void *arg, const struct child_result *child)
     struct world_result result = {.outcome = WORLD_UNKNOWN, .code = child->code, .detail = text};
 
     exec->child = NULL;
-    copy_child_output(exec, child, &result);
-    if (child->termed) {
+    copy_redacted_child_output(exec, child, &result);
+    if (child->timed_out) {
         snprintf(
             text, sizeof text, "timed out after %.6g s: the command was terminated",
             (double)exec->head.timeout_ms / 1000);
     } else {
-        child_say(child, text, sizeof text);
+        child_format_exit_status(child, text, sizeof text);
         if (child->code >= 0 && !CHILD_CODE_NOT_RUN(child->code)) {
             result.outcome = child->code == 0 ? WORLD_OK : WORLD_FAIL;
         }
@@ -54,8 +54,8 @@ static void on_exec_ended(void *arg, const struct child_result *child)
     live_request_end(&exec->head, &result);
 }
 
-/* Takes `assignment`, which replaces an earlier one to the same variable. */
-static void assign_variable(char **env, char *assignment)
+/* Stores the malloc'd "NAME=value" in `env`, replacing any earlier value of the variable. */
+static void set_env_variable(char **env, char *assignment)
 {
     while (*env != NULL && strncmp(*env, assignment, strcspn(assignment, "=") + 1) != 0) {
         env++;
@@ -64,21 +64,22 @@ static void assign_variable(char **env, char *assignment)
     *env = assignment;
 }
 
-/* Freed with secrets_free. */
+/* Builds the program's environment, including secrets. The caller frees it with secrets_free. */
 static char **make_environment(const struct world_request *wanted, char *const *secrets)
 {
     const struct world_pair *pair = wanted->u.exec.env;
     int count = wanted->u.exec.n_env + wanted->u.exec.n_secrets;
     char **env = calloc((size_t)count + SPAWN_ENVIRONMENT_MAX, sizeof *env);
 
-    for (const char *const *common = spawn_environment(); *common != NULL; common++) {
-        assign_variable(env, strdup(*common));
+    for (const char *const *common = spawn_build_default_environment(); *common != NULL; common++) {
+        set_env_variable(env, strdup(*common));
     }
     for (int i = 0; i < wanted->u.exec.n_env; i++) {
-        assign_variable(env, text_format("%s=%s", pair[i].name, pair[i].value));
+        set_env_variable(env, text_format_alloc("%s=%s", pair[i].name, pair[i].value));
     }
     for (int i = 0; i < wanted->u.exec.n_secrets; i++) {
-        assign_variable(env, text_format("%s=%s", wanted->u.exec.secret[i].name, secrets[i]));
+        set_env_variable(
+            env, text_format_alloc("%s=%s", wanted->u.exec.secret[i].name, secrets[i]));
     }
     return env;
 }
@@ -90,21 +91,21 @@ static bool exec_start(
     int64_t grace_ms = request->timeout_ms / 10;
     struct child_setup setup = {
         .program.argv = wanted->u.exec.argv,
-        .program.bound = wanted->starts && wanted->u.exec.asks == NULL,
+        .program.bound = wanted->starts && wanted->u.exec.query == NULL,
         .input = wanted->u.exec.input,
         .input_len = wanted->u.exec.input_len,
         .output_max = wanted->u.exec.output_max,
         .errors_min = EXEC_ERRORS_MIN,
         .term_ms = request->timeout_ms - (grace_ms < EXEC_GRACE_MS ? grace_ms : EXEC_GRACE_MS),
-        .runner = live_runner(request->live),
+        .runner = request->live->runner,
         .done = on_exec_ended,
         .arg = exec,
-        .heard = wanted->u.exec.heard,
-        .heard_arg = wanted->u.exec.heard_arg,
+        .on_stdout = wanted->u.exec.on_output,
+        .output_arg = wanted->u.exec.output_arg,
     };
     char **env = NULL;
 
-    exec->secrets = secrets_read(live_config(request->live), wanted, why, why_size);
+    exec->secrets = secrets_read(request->live->config, wanted, why, why_size);
     if (exec->secrets == NULL) {
         return false;
     }
@@ -112,25 +113,25 @@ static bool exec_start(
         env = make_environment(wanted, exec->secrets);
         setup.program.env = (const char *const *)env;
     }
-    exec->child = child_start(live_children(request->live), &setup, why, why_size);
+    exec->child = child_start(request->live->children, &setup, why, why_size);
     secrets_free(env);
     return exec->child != NULL;
 }
 
-static void exec_at_deadline(struct live_request *request, struct world_result *result)
+static void collect_output_on_timeout(struct live_request *request, struct world_result *result)
 {
     const struct exec *exec = (struct exec *)request;
     struct child_result child;
 
-    child_peek(exec->child, &child);
-    copy_child_output(exec, &child, result);
+    child_peek_output(exec->child, &child);
+    copy_redacted_child_output(exec, &child, result);
 }
 
 static void exec_stop(struct live_request *request)
 {
     struct exec *exec = (struct exec *)request;
 
-    child_stop(exec->child);
+    child_kill_and_detach(exec->child);
     secrets_free(exec->secrets);
 }
 
@@ -140,5 +141,5 @@ const struct live_kind live_kind_exec = {
     .stop = exec_stop,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
-    .at_deadline = exec_at_deadline,
+    .at_deadline = collect_output_on_timeout,
 };

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct text { /* bounded */
+struct text { /* fixed-size text buffer */
     size_t len;
     char at[HOOKS_OUTPUT_MAX];
 };
@@ -21,7 +21,7 @@ struct text { /* bounded */
 struct hook {
     struct live_request head;
     struct hooks_user user;
-    struct event *limit; /* of the program that runs now */
+    struct event *limit; /* timeout of the running hook program */
     struct child *child;
     char *directory, *json;
     char event[64];
@@ -32,14 +32,14 @@ struct hook {
     int64_t limit_ms, limit_max_ms, program_began_us;
     world_hook_ended_fn *ended;
     void *ended_arg;
-    int ok, no, unsaid, not_mine, no_code;
-    bool cut;
-    struct text said, out, err;
+    int n_ok, n_failed, n_unknown, n_skipped, first_exit_code;
+    bool truncated;
+    struct text summary, out, err;
 };
 
-/* ---- What is gathered ---------------------------------------------------------------- */
+/* ---- Collecting results ---- */
 
-static bool text_add(struct text *text, const char *piece, size_t len)
+static bool append_to_text_buffer(struct text *text, const char *piece, size_t len)
 {
     size_t room = sizeof text->at - 1 - text->len;
     size_t keep = len < room ? len : room;
@@ -50,19 +50,20 @@ static bool text_add(struct text *text, const char *piece, size_t len)
     return keep == len;
 }
 
-/* "10-mail: exit 1: no route; 20-web: timed out after 5 s" */
-static void hooks_say(struct hook *hook, const char *name, const char *what)
+/* Appends to the summary of failures: "10-mail: exit 1: no route; 20-web: timed out after 5 s". */
+static void append_to_failure_summary(struct hook *hook, const char *name, const char *what)
 {
-    if (hook->said.len > 0) {
-        text_add(&hook->said, "; ", 2);
+    if (hook->summary.len > 0) {
+        append_to_text_buffer(&hook->summary, "; ", 2);
     }
-    text_add(&hook->said, name, strlen(name));
-    text_add(&hook->said, ": ", 2);
-    text_add(&hook->said, what, strlen(what));
+    append_to_text_buffer(&hook->summary, name, strlen(name));
+    append_to_text_buffer(&hook->summary, ": ", 2);
+    append_to_text_buffer(&hook->summary, what, strlen(what));
 }
 
-/* Who asked to be told of each program. */
-static void tell_end(struct hook *hook, const char *name, const struct world_hook_end *ended)
+/* Passes the result of one hook program to the request's optional `ended` callback. */
+static void report_hook_result(
+    struct hook *hook, const char *name, const struct world_hook_end *ended)
 {
     struct world_hook_end end = *ended;
 
@@ -76,96 +77,94 @@ static void tell_end(struct hook *hook, const char *name, const struct world_hoo
     }
 }
 
-static void could_not_say(struct hook *hook, const char *name, const char *why)
+static void record_unknown_hook_outcome(struct hook *hook, const char *name, const char *why)
 {
-    hook->unsaid++;
-    hooks_say(hook, name, why);
+    hook->n_unknown++;
+    append_to_failure_summary(hook, name, why);
 }
 
-/* ---- Which programs ------------------------------------------------------------------ */
+/* ---- Selecting the programs ---- */
 
-static void hooks_refuse(struct hook *hook, const char *name, const char *why)
+static void report_rejected_hook_file(struct hook *hook, const char *name, const char *why)
 {
     char text[512];
 
-    could_not_say(hook, name, why);
-    tell_end(hook, name, &(struct world_hook_end){.detail = why});
+    record_unknown_hook_outcome(hook, name, why);
+    report_hook_result(hook, name, &(struct world_hook_end){.detail = why});
     snprintf(text, sizeof text, "%s/%s %s", hook->directory, name, why);
-    live_world(hook->head.live)
-        ->ops->log(
-            live_world(hook->head.live),
-            &(struct world_log){.level = WORLD_WARNING, .event = "hook", .text = text});
+    live_log(hook->head.live, WORLD_WARNING, "hook", text);
 }
 
-static void scan(struct hook *hook)
+static void collect_hook_programs(struct hook *hook)
 {
     struct hooks_folder folder;
     int i;
 
     hooks_folder_read(hook->directory, &folder);
     if (folder.error != 0 && folder.error != ENOENT) {
-        could_not_say(hook, hook->directory, strerror(folder.error));
+        record_unknown_hook_outcome(hook, hook->directory, strerror(folder.error));
     }
     if (folder.refused[0] != 0 && folder.n > 0) {
-        hooks_refuse(hook, "", folder.refused);
+        report_rejected_hook_file(hook, "", folder.refused);
     }
     for (i = 0; i < folder.n && folder.refused[0] == 0; i++) {
         struct hooks_file *file = &folder.file[i];
 
         if (file->state == HOOKS_ON && hook->n == HOOKS_MAX) {
-            hooks_refuse(hook, file->name, "refused: there are too many hooks");
+            report_rejected_hook_file(hook, file->name, "refused: there are too many hooks");
         } else if (file->state == HOOKS_ON) {
             hook->name[hook->n++] = file->name;
             file->name = NULL;
         } else if (file->state == HOOKS_REFUSED) {
-            hooks_refuse(hook, file->name, file->why);
+            report_rejected_hook_file(hook, file->name, file->why);
         }
     }
     hooks_folder_fini(&folder);
 }
 
-/* ---- What they are told -------------------------------------------------------------- */
+/* ---- Environment and standard input ---- */
 
-static void env_add(struct hook *hook, const char *name, const char *value)
+static void add_env_variable(struct hook *hook, const char *name, const char *value)
 {
     if (hook->n_env < HOOKS_FACTS_MAX + 8) {
-        hook->env[hook->n_env++] = text_format("%s%s", name, value);
+        hook->env[hook->n_env++] = text_format_alloc("%s%s", name, value);
     }
 }
 
-static void make_env(struct hook *hook, const struct world_request *wanted)
+static void build_hook_environment(struct hook *hook, const struct world_request *wanted)
 {
     const struct hooks_user *user = &hook->user;
-    const char *const *common = spawn_environment();
-    bool by_runner = live_runner(hook->head.live) != NULL; /* which has these of its own */
+    const char *const *common = spawn_build_default_environment();
+    /* baton-runner adds the default environment variables itself. */
+    bool by_runner = hook->head.live->runner != NULL;
     char name[80], when[DATE_SIZE];
     int i;
 
     for (i = 0; common[i] != NULL && !by_runner; i++) {
         if (!user->other || strncmp(common[i], "HOME=", 5) != 0) {
-            env_add(hook, "", common[i]);
+            add_env_variable(hook, "", common[i]);
         }
     }
     if (user->other && !by_runner) {
-        env_add(hook, "HOME=", user->home);
+        add_env_variable(hook, "HOME=", user->home);
     }
     if (user->other) {
-        env_add(hook, "USER=", user->name);
+        add_env_variable(hook, "USER=", user->name);
     }
-    env_add(hook, "BATON_EVENT=", hook->event);
-    env_add(hook, "BATON_TIME=", date_text(wanted->u.hook.wall_ms, false, when));
+    add_env_variable(hook, "BATON_EVENT=", hook->event);
+    add_env_variable(hook, "BATON_TIME=", date_format(wanted->u.hook.wall_ms, false, when));
     for (i = 0; i < wanted->u.hook.n_facts; i++) {
         const struct world_pair *fact = &wanted->u.hook.fact[i];
 
         if (strcmp(fact->name, "EVENT") != 0) {
             snprintf(name, sizeof name, "BATON_%s=", fact->name);
-            env_add(hook, name, fact->value != NULL ? fact->value : "");
+            add_env_variable(hook, name, fact->value != NULL ? fact->value : "");
         }
     }
 }
 
-/* Where the caller has no JSON of its own, the facts make it: {"event":"blocked",…}. */
-static char *make_json(const struct hook *hook, const struct world_request *wanted)
+/* Builds the JSON that hooks get on stdin from the event's fields: {"event":"blocked",…}. */
+static char *build_event_json(const struct hook *hook, const struct world_request *wanted)
 {
     json_t *facts = json_object();
     char name[64], when[DATE_SIZE], *text;
@@ -173,7 +172,8 @@ static char *make_json(const struct hook *hook, const struct world_request *want
     size_t c;
 
     json_object_set_new(facts, "event", json_string(hook->event));
-    json_object_set_new(facts, "time", json_string(date_text(wanted->u.hook.wall_ms, false, when)));
+    json_object_set_new(
+        facts, "time", json_string(date_format(wanted->u.hook.wall_ms, false, when)));
     for (i = 0; i < wanted->u.hook.n_facts; i++) {
         const struct world_pair *fact = &wanted->u.hook.fact[i];
 
@@ -182,142 +182,144 @@ static char *make_json(const struct hook *hook, const struct world_request *want
                                                                           : fact->name[c]);
         }
         name[c] = 0;
-        json_object_set_new(facts, name, text_json(fact->value != NULL ? fact->value : ""));
+        json_object_set_new(
+            facts, name, text_to_json_string(fact->value != NULL ? fact->value : ""));
     }
     text = json_dumps(facts, JSON_COMPACT);
     json_decref(facts);
     return text;
 }
 
-/* ---- One after another --------------------------------------------------------------- */
+/* ---- Running the programs in sequence ---- */
 
-static void all_over(struct hook *hook)
+static void copy_hook_output(const struct hook *hook, struct world_result *result)
+{
+    result->detail = hook->summary.at;
+    result->out = hook->out.at;
+    result->out_len = hook->out.len;
+    result->err = hook->err.at;
+    result->err_len = hook->err.len;
+    result->truncated = hook->truncated;
+}
+
+static void finish_hook_request(struct hook *hook)
 {
     char text[128];
-    struct world_result result = {
-        .outcome = WORLD_OK,
-        .code = hook->no > 0   ? hook->no_code
-                : hook->ok > 0 ? 0
-                               : -1,
-        .detail = hook->said.at,
-        .out = hook->out.at,
-        .out_len = hook->out.len,
-        .err = hook->err.at,
-        .err_len = hook->err.len,
-        .cut = hook->cut,
-    };
+    struct world_result result = {.outcome = WORLD_OK, .code = hook->n_ok > 0 ? 0 : -1};
 
-    if (hook->no > 0) {
+    copy_hook_output(hook, &result);
+    if (hook->n_failed > 0) {
         result.outcome = WORLD_FAIL;
-    } else if (hook->unsaid > 0) {
+        result.code = hook->first_exit_code;
+    } else if (hook->n_unknown > 0) {
         result.outcome = WORLD_UNKNOWN;
-    } else if (hooks_role(hook->event) == HOOKS_PROVE && hook->ok == 0) {
+    } else if (hooks_get_role_of_event(hook->event) == HOOKS_CONFIRM && hook->n_ok == 0) {
         result.outcome = WORLD_UNKNOWN;
-        hooks_say(
+        append_to_failure_summary(
             hook, hook->directory,
-            hook->not_mine > 0 ? "no hook is for this group" : "there is no hook to run");
+            hook->n_skipped > 0 ? "no hook applies to this group" : "there is no hook to run");
     } else {
-        snprintf(text, sizeof text, "%d hooks of %s ran", hook->ok, hook->event);
+        snprintf(text, sizeof text, "%d hooks of %s ran", hook->n_ok, hook->event);
         result.detail = text;
     }
     live_request_end(&hook->head, &result);
 }
 
-static void run_next(struct hook *hook);
+static void run_next_hook(struct hook *hook);
 
-/* A program that could not be run, in better words than the shell's. */
-static void explain(const struct hook *hook, const char *name, char *text, size_t size)
+/* Replaces the shell's error for a hook that could not be run, if a more exact cause is found. */
+static void explain_exec_failure(const struct hook *hook, const char *name, char *text, size_t size)
 {
     char path[4096], what[200];
 
     snprintf(path, sizeof path, "%s/%s", hook->directory, name);
-    if (hooks_complaint(path, what, sizeof what)[0] != '\0') {
+    if (hooks_check_shebang(path, what, sizeof what)[0] != '\0') {
         snprintf(text, size, "can't be run: %s", what);
     }
 }
 
-static void on_hooks_ended(void *arg, const struct child_result *child)
+static void on_hook_exited(void *arg, const struct child_result *child)
 {
     struct hook *hook = arg;
     const char *name = hook->name[hook->next - 1];
     char text[256];
     struct world_hook_end end = {
-        .said = !child->termed && child->code >= 0 && !CHILD_CODE_NOT_RUN(child->code),
+        .exited = !child->timed_out && child->code >= 0 && !CHILD_CODE_NOT_RUN(child->code),
         .code = child->code,
-        .detail = child->code != 0 || child->termed ? text : "",
+        .detail = child->code != 0 || child->timed_out ? text : "",
         .out = child->out,
         .err = child->err,
     };
 
     hook->child = NULL;
     event_del(hook->limit);
-    hook->cut = !text_add(&hook->out, child->out, child->out_len) || hook->cut || child->cut;
-    hook->cut = !text_add(&hook->err, child->err, child->err_len) || hook->cut;
-    child_say(child, text, sizeof text);
-    if (child->termed) {
+    hook->truncated = !append_to_text_buffer(&hook->out, child->out, child->out_len) ||
+                      hook->truncated || child->truncated;
+    hook->truncated =
+        !append_to_text_buffer(&hook->err, child->err, child->err_len) || hook->truncated;
+    child_format_exit_status(child, text, sizeof text);
+    if (child->timed_out) {
         snprintf(text, sizeof text, "timed out after %.6g s", (double)hook->limit_ms / 1000);
     } else if (CHILD_CODE_NOT_RUN(child->code)) {
-        explain(hook, name, text, sizeof text);
+        explain_exec_failure(hook, name, text, sizeof text);
     }
-    tell_end(hook, name, &end);
-    if (!end.said) {
-        could_not_say(hook, name, text);
-    } else if (child->code == HOOKS_NOT_MINE) {
-        hook->not_mine++;
+    report_hook_result(hook, name, &end);
+    if (!end.exited) {
+        record_unknown_hook_outcome(hook, name, text);
+    } else if (child->code == HOOKS_EXIT_SKIP) {
+        hook->n_skipped++;
     } else if (child->code != 0) {
-        hook->no_code = hook->no == 0 ? child->code : hook->no_code;
-        hook->no++;
-        hooks_say(hook, name, text);
+        hook->first_exit_code = hook->n_failed == 0 ? child->code : hook->first_exit_code;
+        hook->n_failed++;
+        append_to_failure_summary(hook, name, text);
     } else {
-        hook->ok++;
+        hook->n_ok++;
     }
-    run_next(hook);
+    run_next_hook(hook);
 }
 
-static void on_limit(evutil_socket_t fd, short what, void *arg)
+static void on_hook_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct hook *hook = arg;
     const char *name = hook->name[hook->next - 1];
-    struct child_result said;
+    struct child_result output;
     char text[64];
 
     (void)fd;
     (void)what;
     snprintf(text, sizeof text, "timed out after %.6g s, killed", (double)hook->limit_ms / 1000);
-    child_peek(hook->child, &said);
-    tell_end(
-        hook, name, &(struct world_hook_end){.detail = text, .out = said.out, .err = said.err});
-    child_stop(hook->child);
+    child_peek_output(hook->child, &output);
+    report_hook_result(
+        hook, name, &(struct world_hook_end){.detail = text, .out = output.out, .err = output.err});
+    child_kill_and_detach(hook->child);
     hook->child = NULL;
-    could_not_say(hook, name, text);
-    run_next(hook);
+    record_unknown_hook_outcome(hook, name, text);
+    run_next_hook(hook);
 }
 
-/* Each program gets an equal share of the time that is left, so that one that hangs does
- * not eat the time of those behind it; a little is kept back to tell the result. */
-static void set_limit(struct hook *hook)
+/* Sets the next program's timeout to an equal share of the remaining time, so that a hanging hook
+ * does not starve later ones. 5 % of the time is reserved for reporting the result. */
+static void set_hook_timeout(struct hook *hook)
 {
     int64_t left_ms = hook->head.timeout_ms - (live_now_us() - hook->head.began_us) / 1000;
-    struct timeval limit;
 
     hook->limit_ms = (left_ms - left_ms / 20) / (hook->n - hook->next);
     if (hook->limit_max_ms > 0 && hook->limit_ms > hook->limit_max_ms) {
         hook->limit_ms = hook->limit_max_ms;
     }
     hook->limit_ms = hook->limit_ms < 1 ? 1 : hook->limit_ms;
-    limit = (struct timeval){hook->limit_ms / 1000, hook->limit_ms % 1000 * 1000};
-    event_add(hook->limit, &limit);
+    util_set_timer_ms(hook->limit, hook->limit_ms);
 }
 
-static bool run_one(struct hook *hook, const char *name)
+static bool start_hook_program(struct hook *hook, const char *name)
 {
     const struct hooks_user *user = &hook->user;
-    const struct rights_user as = {user->uid, user->gid, user->n_groups, user->group};
+    const struct privileges_user as = {user->uid, user->gid, user->n_groups, user->group};
     char path[4096], why[256];
-    const char *words[] = {path, NULL};
+    const char *argv[] = {path, NULL};
     struct child_setup setup = {
         .program =
-            {.argv = words,
+            {.argv = argv,
              .env = (const char *const *)hook->env,
              .sweep = true,
              .reaped = true,
@@ -326,49 +328,50 @@ static bool run_one(struct hook *hook, const char *name)
         .input_len = strlen(hook->json),
         .output_max = HOOKS_OUTPUT_MAX,
         .term_ms = hook->limit_ms - hook->limit_ms / 10,
-        .runner = live_runner(hook->head.live),
-        .done = on_hooks_ended,
+        .runner = hook->head.live->runner,
+        .done = on_hook_exited,
         .arg = hook,
     };
 
     snprintf(path, sizeof path, "%s/%s", hook->directory, name);
-    hook->child = child_start(live_children(hook->head.live), &setup, why, sizeof why);
+    hook->child = child_start(hook->head.live->children, &setup, why, sizeof why);
     if (hook->child == NULL) {
-        tell_end(hook, name, &(struct world_hook_end){.detail = why});
-        could_not_say(hook, name, why);
+        report_hook_result(hook, name, &(struct world_hook_end){.detail = why});
+        record_unknown_hook_outcome(hook, name, why);
     }
     return hook->child != NULL;
 }
 
-/* One that was asked did not say yes: what comes after it would prepare a move that is not made. */
-static bool vetoed(const struct hook *hook)
+/* Returns true if a hook that may veto a move did not succeed. Later hooks are then skipped. */
+static bool is_move_vetoed(const struct hook *hook)
 {
-    return hooks_role(hook->event) == HOOKS_ASKED && (hook->no > 0 || hook->unsaid > 0);
+    return hooks_get_role_of_event(hook->event) == HOOKS_VETO &&
+           (hook->n_failed > 0 || hook->n_unknown > 0);
 }
 
-static void run_next(struct hook *hook)
+static void run_next_hook(struct hook *hook)
 {
-    while (hook->next < hook->n && !vetoed(hook)) {
+    while (hook->next < hook->n && !is_move_vetoed(hook)) {
         const char *name = hook->name[hook->next];
 
         hook->program_began_us = live_now_us();
-        set_limit(hook);
+        set_hook_timeout(hook);
         hook->next++;
-        if (run_one(hook, name)) {
+        if (start_hook_program(hook, name)) {
             return;
         }
         event_del(hook->limit);
     }
-    all_over(hook);
+    finish_hook_request(hook);
 }
 
-/* ---- The kind ------------------------------------------------------------------------ */
+/* ---- The request kind ---- */
 
-static bool hook_start(
+static bool start_hooks_for_event(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct hook *hook = (struct hook *)request;
-    const struct config *config = live_config(request->live);
+    const struct config *config = request->live->config;
     const char *event = wanted->u.hook.event;
 
     if (event == NULL || event[0] == 0 || event[0] == '.' || strchr(event, '/') != NULL ||
@@ -377,52 +380,48 @@ static bool hook_start(
         return false;
     }
     snprintf(hook->event, sizeof hook->event, "%s", event);
-    /* The policy's own hooks have the policy's deadline. */
-    hook->limit_max_ms = hooks_role(event) == HOOKS_PROVE ? 0 : config->hooks_deadline_ms;
-    hook->user = *live_hooks_user(request->live);
+    /* The configured hook timeout does not apply to hooks that a policy runs, such as fences. */
+    hook->limit_max_ms =
+        hooks_get_role_of_event(event) == HOOKS_CONFIRM ? 0 : config->hooks_deadline_ms;
+    hook->user = request->live->hooks_user;
     hook->ended = wanted->u.hook.ended;
     hook->ended_arg = wanted->u.hook.ended_arg;
-    hook->limit = event_new(live_base(request->live), -1, 0, on_limit, hook);
-    hook->directory = text_format(
+    hook->limit = event_new(request->live->base, -1, 0, on_hook_timeout, hook);
+    hook->directory = text_format_alloc(
         "%s/%s.d", config->hooks_directory != NULL ? config->hooks_directory : "", event);
     if (config->hooks_directory != NULL) {
-        scan(hook);
+        collect_hook_programs(hook);
     }
     if (hook->n > 0 && hook->user.problem[0] != 0) {
         snprintf(why, why_size, "%s", hook->user.problem);
         return false;
     }
-    make_env(hook, wanted);
+    build_hook_environment(hook, wanted);
     hook->json =
-        wanted->u.hook.json != NULL ? strdup(wanted->u.hook.json) : make_json(hook, wanted);
-    run_next(hook);
+        wanted->u.hook.json != NULL ? strdup(wanted->u.hook.json) : build_event_json(hook, wanted);
+    run_next_hook(hook);
     return true;
 }
 
-static void hook_at_deadline(struct live_request *request, struct world_result *result)
+static void fill_hook_result_on_timeout(struct live_request *request, struct world_result *result)
 {
     struct hook *hook = (struct hook *)request;
 
     if (hook->next > 0) {
-        hooks_say(hook, hook->name[hook->next - 1], "timed out, killed");
+        append_to_failure_summary(hook, hook->name[hook->next - 1], "timed out, killed");
     }
-    /* One said no: that stands, whatever the others would have said. */
-    result->outcome = hook->no > 0 ? WORLD_FAIL : result->outcome;
-    result->code = hook->no > 0 ? hook->no_code : -1;
-    result->detail = hook->said.at;
-    result->out = hook->out.at;
-    result->out_len = hook->out.len;
-    result->err = hook->err.at;
-    result->err_len = hook->err.len;
-    result->cut = hook->cut;
+    /* A hook that has already failed decides the outcome, regardless of the unfinished hooks. */
+    result->outcome = hook->n_failed > 0 ? WORLD_FAIL : result->outcome;
+    result->code = hook->n_failed > 0 ? hook->first_exit_code : -1;
+    copy_hook_output(hook, result);
 }
 
-static void hook_stop(struct live_request *request)
+static void kill_hook_and_free_request(struct live_request *request)
 {
     struct hook *hook = (struct hook *)request;
     int i;
 
-    child_stop(hook->child);
+    child_kill_and_detach(hook->child);
     if (hook->limit != NULL) {
         event_free(hook->limit);
     }
@@ -438,8 +437,8 @@ static void hook_stop(struct live_request *request)
 
 const struct live_kind live_kind_hook = {
     .size = sizeof(struct hook),
-    .start = hook_start,
-    .stop = hook_stop,
+    .start = start_hooks_for_event,
+    .stop = kill_hook_and_free_request,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = hook_at_deadline,
+    .at_deadline = fill_hook_result_on_timeout,
 };

@@ -1,9 +1,7 @@
-/* Hooks: the administrator's own programs in HOOKS/EVENT.d, run in the order of their
- * names. See live_kind_hook in request.h.
+/* Hooks are the administrator's programs in HOOKS/EVENT.d. They run in the order of their names.
  *
- *   hooks.c         the running of them
- *   hooks_find.c    the events, which hooks there are, and who runs them
- */
+ *   hooks.c         runs the hooks of an event (live_kind_hook)
+ *   hooks_find.c    lists the events, scans hook directories, and looks up the hook user */
 #ifndef BATON_LIVE_EXEC_HOOKS_H
 #define BATON_LIVE_EXEC_HOOKS_H
 
@@ -13,87 +11,83 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#define HOOKS_MAX        64   /* programs for one event */
-#define HOOKS_FILES_MAX  1024 /* in the folder of one event, hooks or not */
-#define HOOKS_FACTS_MAX  32   /* facts of one event */
-#define HOOKS_GROUPS_MAX 64   /* of their user */
+#define HOOKS_MAX        64   /* maximum number of hook programs per event */
+#define HOOKS_FILES_MAX  1024 /* maximum files of any kind in an event's directory */
+#define HOOKS_FACTS_MAX  32   /* maximum fields (BATON_* variables) per hook event */
+#define HOOKS_GROUPS_MAX 64   /* maximum supplementary groups of the hook user */
 #define HOOKS_WHY_MAX    512
-#define HOOKS_OUTPUT_MAX 8192 /* bytes kept of each stream of one program */
-#define HOOKS_NOT_MINE   199  /* exit code: "not for this group", neither yes nor no */
+#define HOOKS_OUTPUT_MAX 8192 /* bytes kept of a hook's stdout, and of its stderr */
+#define HOOKS_EXIT_SKIP  199  /* exit code of a hook that does not apply to the group */
 
-/* ---- The events ---------------------------------------------------------------------- */
+/* ---- Events ---- */
 
-enum hooks_role {     /* what the exit codes of an event's hooks mean */
-    HOOKS_NOTIFY = 0, /* nothing: what is not 0 is logged */
-    HOOKS_ASKED,      /* not 0 is a veto */
-    HOOKS_PROVE,      /* 0 says that it is done, and without a hook it is not */
+enum hook_role {      /* meaning of the exit codes of an event's hooks */
+    HOOKS_NOTIFY = 0, /* a non-zero exit code is only logged */
+    HOOKS_VETO,       /* a non-zero exit code vetoes the move */
+    HOOKS_CONFIRM,    /* hooks must confirm an action by exit code 0; fails without hooks */
 };
 
 struct hooks_event {
     const char *name;
-    const char *when; /* "a failover begins" */
-    enum hooks_role word;
+    const char *when; /* when the hook event occurs: "a failover begins" */
+    enum hook_role role;
 };
 
-/* All that Baton has, in the order of the manual. A policy may have others by hook "NAME". */
+/* The built-in events, in the order of the manual. A policy can add events with hook "NAME". */
 extern const struct hooks_event hooks_events[];
 extern const size_t hooks_n_events;
 
-/* What the hooks of an event say: HOOKS_PROVE for one that is a policy's own. */
-enum hooks_role hooks_role(const char *event);
+/* Returns the role of an event's hooks; HOOKS_CONFIRM for an event that a policy defines. */
+enum hook_role hooks_get_role_of_event(const char *event);
 
-/* ---- Who runs them ------------------------------------------------------------------- */
+/* ---- The user that runs hooks ---- */
 
 struct hooks_user {
-    bool other; /* not the daemon's own user */
+    bool other; /* true if the hook user differs from the daemon's user */
     char name[64], home[256];
     uid_t uid;
     gid_t gid;
     int n_groups;
     gid_t group[HOOKS_GROUPS_MAX];
-    char problem[256]; /* not empty: why no hook can be run */
+    char problem[256]; /* reason why no hook can be run; empty if hooks can run */
 };
 
-#define HOOKS_USER "baton-hooks" /* runs them by default, where there is such a user */
+#define HOOKS_USER "baton-hooks" /* default user for hooks, if the account exists */
 
-/* Look the user up (NULL: HOOKS_USER, else our own). Blocks: for start and reload only. Where the
- * user can't be had, that is said in `problem` and by BATON_INVALID. With a runner also who is not
- * root can run them as another user. */
-enum baton_err hooks_user_find(
+/* Looks up the hook user `name` (NULL: HOOKS_USER if usable, else the daemon's user). Blocks, so it
+ * is only for start and reload. Returns BATON_INVALID and sets `problem` if the user is missing or
+ * can't be used: switching users needs root or a runner. */
+enum baton_err hooks_look_up_user_account(
     const char *name, bool has_runner, struct hooks_user *user, struct baton_error *error);
 
-/* ---- Which there are ----------------------------------------------------------------- */
+/* ---- Scanning a hook directory ---- */
 
 enum hooks_state {
     HOOKS_ON = 0,
-    HOOKS_OFF,     /* by its name: "10-mail.disabled", "10-mail~" */
-    HOOKS_NOT_RUN, /* it is not executable */
-    HOOKS_REFUSED, /* somebody else than root and the daemon's user could change it, or it leads
-                      nowhere: it counts as one that could not say */
+    HOOKS_OFF,     /* disabled by its name: "10-mail.disabled", "10-mail~" */
+    HOOKS_NOT_RUN, /* the file is not executable */
+    HOOKS_REFUSED, /* writable by an untrusted user, or a broken link; the result is unknown */
 };
 
 struct hooks_file {
     char *name;
     enum hooks_state state;
-    char why[HOOKS_WHY_MAX]; /* of NOT_RUN and REFUSED, with what to do */
+    char why[HOOKS_WHY_MAX]; /* cause and fix, for HOOKS_NOT_RUN and HOOKS_REFUSED */
 };
 
 struct hooks_folder {
     int n;
-    struct hooks_file *file;     /* in the order in which they are run */
-    char refused[HOOKS_WHY_MAX]; /* not empty: why none of them is run */
-    int error;                   /* errno where it could not be read; ENOENT: there is none */
+    struct hooks_file *file;     /* the directory's files, in execution order */
+    char refused[HOOKS_WHY_MAX]; /* reason why no hook in the directory is run, or "" */
+    int error;                   /* errno from opendir, or 0; ENOENT: no such directory */
 };
 
-/* What is in such a folder. For hooks_folder_fini in any case. */
+/* Lists the files of a hook directory. The caller must always call hooks_folder_fini. */
 void hooks_folder_read(const char *path, struct hooks_folder *folder);
 void hooks_folder_fini(struct hooks_folder *folder);
 
-/* Why a program that could not be run can't be: "its interpreter /bin/bsh is missing". "" where
- * nothing is seen. Reads the beginning of the file. */
-const char *hooks_complaint(const char *path, char *text, size_t size);
-
-/* Is a file of that name no hook but something left by an editor or a package manager? */
-bool hooks_name_is_backup(const char *name);
+/* Checks a hook's #! line, and returns a problem such as "its interpreter /bin/bsh is missing", or
+ * "" if none is found. */
+const char *hooks_check_shebang(const char *path, char *text, size_t size);
 
 #endif

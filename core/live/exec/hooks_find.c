@@ -1,4 +1,4 @@
-/* Which programs there are in a folder of hooks, which of them may be run, and by whom. */
+/* Lists the hook events, scans and checks hook directories, and looks up the hook user. */
 #include "live/exec/hooks.h"
 
 #include "system/trust.h"
@@ -15,18 +15,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* ---- Who runs them ------------------------------------------------------------------- */
-
-enum baton_err hooks_user_find(
+enum baton_err hooks_look_up_user_account(
     const char *name, bool has_runner, struct hooks_user *user, struct baton_error *error)
 {
-    bool may = has_runner || geteuid() == 0;
+    bool can_switch_user = has_runner || geteuid() == 0;
     const char *wanted = name != NULL ? name : HOOKS_USER;
     char buffer[4096];
     struct passwd entry, *found = NULL;
 
     *user = (struct hooks_user){.uid = geteuid()};
-    if (name == NULL && !may) {
+    if (name == NULL && !can_switch_user) {
         return BATON_OK;
     }
     if (getpwnam_r(wanted, &entry, buffer, sizeof buffer, &found) != 0 || found == NULL) {
@@ -35,7 +33,8 @@ enum baton_err hooks_user_find(
         }
         snprintf(user->problem, sizeof user->problem, "there is no user %s to run hooks", name);
         return baton_fail(
-            error, BATON_INVALID, "%s; make it, or correct the user of hooks in the configuration",
+            error, BATON_INVALID,
+            "%s; create the user, or correct <hooks user=\"…\"/> in the configuration",
             user->problem);
     }
     snprintf(user->name, sizeof user->name, "%s", wanted);
@@ -47,7 +46,7 @@ enum baton_err hooks_user_find(
     if (getgrouplist(wanted, entry.pw_gid, user->group, &user->n_groups) < 0) {
         user->n_groups = HOOKS_GROUPS_MAX;
     }
-    if (user->other && !may) {
+    if (user->other && !can_switch_user) {
         snprintf(
             user->problem, sizeof user->problem,
             "hooks run as another user (%s) only if root starts batond", name);
@@ -56,9 +55,8 @@ enum baton_err hooks_user_find(
     return BATON_OK;
 }
 
-/* ---- Which there are ----------------------------------------------------------------- */
-
-bool hooks_name_is_backup(const char *name)
+/* Returns true if the name marks a disabled hook or a leftover of an editor or package manager. */
+static bool is_backup_name(const char *name)
 {
     static const char *const ends[] = {"~",     ".bak", ".orig", ".rej",     ".old",
                                        ".save", ".swp", ".tmp",  ".disabled"};
@@ -78,19 +76,20 @@ bool hooks_name_is_backup(const char *name)
     return false;
 }
 
-/* Who may write it decides what the daemon runs: root and the daemon's own user only. */
-static bool refuses(const char *path, enum trust_rule rule, char why[HOOKS_WHY_MAX])
+/* Returns true, and fills `why`, if anyone but root or the daemon's user could modify the path. */
+static bool is_path_untrusted(const char *path, enum trust_rule rule, char why[HOOKS_WHY_MAX])
 {
-    static const char word[] = "refused: ";
+    static const char prefix[] = "refused: ";
 
-    memcpy(why, word, sizeof word);
-    if (trust_path(path, rule, why + strlen(word), HOOKS_WHY_MAX - strlen(word))) {
+    memcpy(why, prefix, sizeof prefix);
+    if (trust_check_file_and_parent_dirs(
+            path, rule, why + strlen(prefix), HOOKS_WHY_MAX - strlen(prefix))) {
         why[0] = '\0';
     }
     return why[0] != '\0';
 }
 
-static void take_hook(struct hooks_folder *folder, const char *folder_path, const char *name)
+static void add_hook_file(struct hooks_folder *folder, const char *folder_path, const char *name)
 {
     struct hooks_file file = {.state = HOOKS_ON};
     char path[PATH_MAX];
@@ -99,16 +98,17 @@ static void take_hook(struct hooks_folder *folder, const char *folder_path, cons
     snprintf(path, sizeof path, "%s/%s", folder_path, name);
     if (stat(path, &info) != 0) {
         file.state = HOOKS_REFUSED;
-        snprintf(file.why, sizeof file.why, "refused: it leads to no file");
+        snprintf(
+            file.why, sizeof file.why, "refused: the link's target is missing or inaccessible");
     } else if (!S_ISREG(info.st_mode)) {
         return;
     } else if ((info.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) == 0) {
         file.state = HOOKS_NOT_RUN;
-        snprintf(file.why, sizeof file.why, "not executable; chmod +x if it is to be run");
-    } else if (refuses(path, TRUST_FILE, file.why)) {
+        snprintf(file.why, sizeof file.why, "not executable; use chmod +x to enable the hook");
+    } else if (is_path_untrusted(path, TRUST_FILE, file.why)) {
         file.state = HOOKS_REFUSED;
     }
-    if (hooks_name_is_backup(name)) {
+    if (is_backup_name(name)) {
         file.state = HOOKS_OFF;
     }
     file.name = strdup(name);
@@ -131,14 +131,14 @@ void hooks_folder_read(const char *path, struct hooks_folder *folder)
     if (directory == NULL) {
         folder->error = errno;
     } else {
-        refuses(path, TRUST_FOLDER, folder->refused);
+        is_path_untrusted(path, TRUST_DIRECTORY, folder->refused);
         while (folder->n <= HOOKS_FILES_MAX && (entry = readdir(directory)) != NULL) {
-            take_hook(folder, path, entry->d_name);
+            add_hook_file(folder, path, entry->d_name);
         }
         if (folder->n > HOOKS_FILES_MAX) {
             snprintf(
                 folder->refused, sizeof folder->refused,
-                "refused: it holds more than %d files; move away the files that are not hooks",
+                "refused: the directory has more than %d files; remove those that are not hooks",
                 HOOKS_FILES_MAX);
         }
         closedir(directory);
@@ -159,7 +159,7 @@ void hooks_folder_fini(struct hooks_folder *folder)
     *folder = (struct hooks_folder){0};
 }
 
-const char *hooks_complaint(const char *path, char *text, size_t size)
+const char *hooks_check_shebang(const char *path, char *text, size_t size)
 {
     char first[256], *interpreter, *end;
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -186,56 +186,55 @@ const char *hooks_complaint(const char *path, char *text, size_t size)
     return text;
 }
 
-/* ---- Events ---------------------------------------------------------------------------------- */
-
-/* The one table of events: `baton hooks` prints it, the manual and hooks/README.md have it, and a
- * test holds them to it. */
+/* The authoritative list of events, printed by `baton hooks`. baton-events(7) documents them. */
 
 const struct hooks_event hooks_events[] = {
     {"down", "clients get no answer from the service, or Baton can't reach it or its node",
      HOOKS_NOTIFY},
-    {"up", "clients get an answer again, after a down", HOOKS_NOTIFY},
-    {"before-move", "before a planned move stops anything; may veto it", HOOKS_ASKED},
-    {"failover", "a failover begins, also by command; or the start of a stopped service",
+    {"up", "clients get an answer again after a down event", HOOKS_NOTIFY},
+    {"before-move", "a planned move is about to stop the service; hooks may veto it", HOOKS_VETO},
+    {"failover", "a failover begins, automatic or manual; or a stopped service is started",
      HOOKS_NOTIFY},
     {"failback", "a move back to the preferred node begins", HOOKS_NOTIFY},
-    {"completed", "a move is done: all resources run", HOOKS_NOTIFY},
+    {"completed", "a move has completed: all resources are running", HOOKS_NOTIFY},
     {"cancelled", "a move ended before the active node changed", HOOKS_NOTIFY},
     {"failed", "a move failed after the active node changed", HOOKS_NOTIFY},
-    {"remediation", "a remediation or a start in place begins, is done or failed", HOOKS_NOTIFY},
+    {"remediation", "a repair or a restart on the same node begins, succeeds or fails",
+     HOOKS_NOTIFY},
     {"unexpected-instance", "a node other than the active one runs the service, or has stopped it",
      HOOKS_NOTIFY},
-    {"blocked", "no move until somebody decides, or no fence worked", HOOKS_NOTIFY},
+    {"blocked", "the group is blocked until an operator decides, or fencing failed", HOOKS_NOTIFY},
     {"paused", "an operator paused the group", HOOKS_NOTIFY},
-    {"resumed", "an operator resumed it, or it is no longer blocked", HOOKS_NOTIFY},
-    {"adopted", "the active node was found: it served already, or the journal names it",
+    {"resumed", "an operator resumed the group, or it is no longer blocked", HOOKS_NOTIFY},
+    {"adopted", "a node was adopted as active: it runs the service, or the journal names it",
      HOOKS_NOTIFY},
-    {"lease", "peers: the lease is unproven, or proven again; failsafe", HOOKS_NOTIFY},
+    {"lease", "peer mode: the etcd lease is lost or renewed again, or failsafe begins",
+     HOOKS_NOTIFY},
     {"unready", "a readiness check does not pass", HOOKS_NOTIFY},
     {"ready", "all readiness checks pass again", HOOKS_NOTIFY},
-    {"drilled", "a drill went well; BATON_WHY says how long clients had no answer", HOOKS_NOTIFY},
+    {"drilled", "a drill succeeded; BATON_WHY has the downtime for clients", HOOKS_NOTIFY},
     {"drill-failed", "a drill was skipped or did not finish", HOOKS_NOTIFY},
-    {"maintenance", "a server's maintenance begins, or gets another end", HOOKS_NOTIFY},
-    {"maintenance-end", "a server's maintenance has ended, by command or at its time",
+    {"maintenance", "a server's maintenance begins, or its end time changes", HOOKS_NOTIFY},
+    {"maintenance-end", "a server's maintenance has ended, by command or as scheduled",
      HOOKS_NOTIFY},
-    {"maintenance-reminder", "a maintenance without an end has lasted 4 h; then once a day",
+    {"maintenance-reminder", "a maintenance without an end time has lasted 4 h; repeats daily",
      HOOKS_NOTIFY},
-    {"transition", "each state change of each node; frequent", HOOKS_NOTIFY},
-    {"stale", "an answer came too late and was dropped, or batond itself stood still",
-     HOOKS_NOTIFY},
-    {"fence", "switch a node off; exit 0 means that it is off", HOOKS_PROVE},
-    {"fence-status", "only asks if a node is off; exit 0 means that it is", HOOKS_PROVE},
+    {"transition", "any node changes its state; this event is frequent", HOOKS_NOTIFY},
+    {"stale", "a late result was discarded, or batond itself was stalled", HOOKS_NOTIFY},
+    {"fence", "power off a node; exit 0 confirms that it is off", HOOKS_CONFIRM},
+    {"fence-status", "check whether a node is powered off; exit 0 confirms that it is",
+     HOOKS_CONFIRM},
 };
 const size_t hooks_n_events = sizeof hooks_events / sizeof hooks_events[0];
 
-enum hooks_role hooks_role(const char *event)
+enum hook_role hooks_get_role_of_event(const char *event)
 {
     size_t i;
 
     for (i = 0; i < hooks_n_events; i++) {
         if (strcmp(event, hooks_events[i].name) == 0) {
-            return hooks_events[i].word;
+            return hooks_events[i].role;
         }
     }
-    return HOOKS_PROVE; /* a policy counts on it: success must not be invented */
+    return HOOKS_CONFIRM; /* a policy relies on its own hooks, so a missing hook is no success */
 }

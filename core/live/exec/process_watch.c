@@ -1,5 +1,5 @@
-/* The end of a process of this machine, by a pidfd (pidfd_open(2)): it is told at once, and of no
- * other one that gets the same number later. */
+/* Implements WORLD_PROCESS, which waits for a local process to exit. A pidfd reports the exit
+ * immediately, and is not affected by PID reuse. */
 #include "live/request.h"
 
 #include <errno.h>
@@ -16,8 +16,8 @@ struct process {
     int fd;
 };
 
-/* 0: it has none, with the sentence. */
-static pid_t read_pid(const char *file, char *why, size_t why_size)
+/* Returns the PID in `file`, or 0 with an error message in `why`. */
+static pid_t read_pid_file(const char *file, char *why, size_t why_size)
 {
     int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     char text[32] = "";
@@ -27,7 +27,7 @@ static pid_t read_pid(const char *file, char *why, size_t why_size)
     if (got < 0) {
         snprintf(why, why_size, "pid file %.200s: %s", file, strerror(errno));
     } else if (pid <= 0 || pid != (pid_t)pid) {
-        snprintf(why, why_size, "pid file %.200s has no number", file);
+        snprintf(why, why_size, "pid file %.200s contains no valid PID", file);
         pid = 0;
     }
     if (fd >= 0) {
@@ -36,20 +36,20 @@ static pid_t read_pid(const char *file, char *why, size_t why_size)
     return (pid_t)pid;
 }
 
-static void on_live_process_ended(evutil_socket_t fd, short what, void *arg)
+static void on_watched_process_exited(evutil_socket_t fd, short what, void *arg)
 {
     struct process *process = arg;
 
     (void)fd;
     (void)what;
-    live_request_say(&process->head, WORLD_FAIL, -1, "the process has ended");
+    live_request_end_printf(&process->head, WORLD_FAIL, -1, "the process has ended");
 }
 
-static bool live_process_start(
+static bool start_watching_process_exit(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct process *process = (struct process *)request;
-    pid_t pid = read_pid(wanted->u.process.pid_file, why, why_size);
+    pid_t pid = read_pid_file(wanted->u.process.pid_file, why, why_size);
 
     process->fd = -1;
     if (pid == 0) {
@@ -57,7 +57,7 @@ static bool live_process_start(
     }
     process->fd = pidfd_open(pid, 0);
     if (process->fd < 0 && errno == ESRCH) {
-        live_request_say(request, WORLD_FAIL, -1, "there is no process %d", (int)pid);
+        live_request_end_printf(request, WORLD_FAIL, -1, "there is no process %d", (int)pid);
         return true;
     }
     if (process->fd < 0) {
@@ -65,7 +65,7 @@ static bool live_process_start(
         return false;
     }
     process->event =
-        event_new(live_base(request->live), process->fd, EV_READ, on_live_process_ended, process);
+        event_new(request->live->base, process->fd, EV_READ, on_watched_process_exited, process);
     if (event_add(process->event, NULL) != 0) {
         snprintf(why, why_size, "process %d can't be watched: %s", (int)pid, strerror(errno));
         return false;
@@ -73,7 +73,7 @@ static bool live_process_start(
     return true;
 }
 
-static void live_process_stop(struct live_request *request)
+static void stop_watching_process_exit(struct live_request *request)
 {
     struct process *process = (struct process *)request;
 
@@ -87,8 +87,8 @@ static void live_process_stop(struct live_request *request)
 
 const struct live_kind live_kind_process = {
     .size = sizeof(struct process),
-    .start = live_process_start,
-    .stop = live_process_stop,
+    .start = start_watching_process_exit,
+    .stop = stop_watching_process_exit,
     .on_deadline = WORLD_OK,
     .observes = true,
 };

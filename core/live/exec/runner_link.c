@@ -9,38 +9,38 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define ROOM (1 << 20) /* for calls that the runner has not come to; it never holds us up */
+#define SEND_BUFFER_BYTES (1 << 20) /* requests queue in this buffer, as sending never blocks */
 
 struct runner_link {
-    int fd;             /* -1: not connected */
-    const char *socket; /* NULL: it was started by us, and can't be again */
+    int fd;             /* socket to the runner; -1: not connected */
+    const char *socket; /* baton-runner's socket path; NULL if batond started it itself */
 };
 
-/* ---- One of our own ---------------------------------------------------------------------- */
-
-static void become_runner(int fd, const struct hooks_user *user, const char *program)
+static void exec_runner(int fd, const struct hooks_user *user, const char *program)
 {
-    const struct rights_user as = {user->uid, user->gid, user->n_groups, user->group};
+    const struct privileges_user as = {user->uid, user->gid, user->n_groups, user->group};
     const char *argv[] = {"baton-runner", NULL};
 
     setenv("HOME", user->home, 1);
     if (setsid() > 0 && chdir("/") == 0 && dup2(fd, STDIN_FILENO) == STDIN_FILENO &&
-        fcntl(STDIN_FILENO, F_SETFD, 0) == 0 && /* where it was that before */
-        close_range(3, ~0U, 0) == 0 && privileges_renounce(&as)) {
-        execve(program, (char *const *)argv, (char *const *)spawn_environment());
+        fcntl(STDIN_FILENO, F_SETFD, 0) == 0 && /* dup2 keeps FD_CLOEXEC if fd is 0 */
+        close_range(3, ~0U, 0) == 0 && privileges_drop_all(&as)) {
+        execve(program, (char *const *)argv, (char *const *)spawn_build_default_environment());
     }
     dprintf(
         STDERR_FILENO, "batond: can't run %s as %s: %s\n", program, user->name, strerror(errno));
     _exit(126);
 }
 
-enum baton_err runner_launch(const struct hooks_user *user, int *out, struct baton_error *error)
+enum baton_err runner_fork_helper_process(
+    const struct hooks_user *user, int *out, struct baton_error *error)
 {
     char program[512];
     int pair[2];
     pid_t pid;
 
-    spawn_find("baton-runner", "BATON_RUNNER", BATON_RUNNER_PATH, program, sizeof program);
+    spawn_find_helper_program(
+        "baton-runner", "BATON_RUNNER", BATON_RUNNER_PATH, program, sizeof program);
     if (access(program, X_OK) != 0) {
         return baton_fail(
             error, BATON_IO,
@@ -49,26 +49,25 @@ enum baton_err runner_launch(const struct hooks_user *user, int *out, struct bat
             user->name, program, strerror(errno));
     }
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0) {
-        return baton_fail(error, BATON_IO, "no socket for the runner: %s", strerror(errno));
+        return baton_fail(
+            error, BATON_IO, "can't create a socket for baton-runner: %s", strerror(errno));
     }
     pid = fork();
     if (pid == 0) {
-        become_runner(pair[1], user, program);
+        exec_runner(pair[1], user, program);
     }
     close(pair[1]);
     if (pid < 0) {
         close(pair[0]);
-        return baton_fail(error, BATON_IO, "no process for the runner: %s", strerror(errno));
+        return baton_fail(error, BATON_IO, "can't fork baton-runner: %s", strerror(errno));
     }
     *out = pair[0];
     return BATON_OK;
 }
 
-/* ---- The link ---------------------------------------------------------------------------- */
-
-static void runner_link_make_room(int fd)
+static void enlarge_send_buffer(int fd)
 {
-    const int room = ROOM;
+    const int room = SEND_BUFFER_BYTES;
 
     setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
 }
@@ -84,7 +83,7 @@ struct runner_link *runner_link_new(int fd, const char *socket)
     link->fd = fd > 0 ? fd : -1;
     link->socket = fd > 0 ? NULL : socket;
     if (fd > 0) {
-        runner_link_make_room(fd);
+        enlarge_send_buffer(fd);
     }
     return link;
 }
@@ -97,7 +96,7 @@ void runner_link_free(struct runner_link *link)
     free(link);
 }
 
-static bool connect_to(struct runner_link *link, char *why, size_t why_size)
+static bool connect_to_runner(struct runner_link *link, char *why, size_t why_size)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
 
@@ -107,8 +106,8 @@ static bool connect_to(struct runner_link *link, char *why, size_t why_size)
     if (link->socket == NULL) {
         snprintf(
             why, why_size,
-            "the process that runs hooks as another user has died: restart batond, the service "
-            "stays where it is");
+            "the process that runs hooks as another user has died: restart batond; this does not "
+            "move the service");
         return false;
     }
     snprintf(to.sun_path, sizeof to.sun_path, "%s", link->socket);
@@ -124,11 +123,12 @@ static bool connect_to(struct runner_link *link, char *why, size_t why_size)
         }
         return false;
     }
-    runner_link_make_room(link->fd);
+    enlarge_send_buffer(link->fd);
     return true;
 }
 
-static bool send_call(struct runner_link *link, const char *data, size_t len, const int *fd)
+static bool send_spawn_request(
+    struct runner_link *link, const char *data, size_t len, const int *fd)
 {
     union {
         struct cmsghdr head;
@@ -146,12 +146,12 @@ static bool send_call(struct runner_link *link, const char *data, size_t len, co
     return sendmsg(link->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT) == (ssize_t)len;
 }
 
-int runner_start(
+int runner_request_program_spawn(
     struct runner_link *link, const struct program *program, const struct spawn_pipes *pipes,
     char *why, size_t why_size)
 {
     static char data[RUNNER_CALL_MAX];
-    size_t len = runner_call_write(program, program->env, data, sizeof data);
+    size_t len = runner_serialize_request(program, program->env, data, sizeof data);
     int pair[2], tries;
     bool sent = false;
 
@@ -163,11 +163,11 @@ int runner_start(
         snprintf(why, why_size, "can't run %s: %s", program->argv[0], strerror(errno));
         return -1;
     }
-    /* The service manager starts another one where the first has ended. */
-    for (tries = 0; tries < 2 && !sent && connect_to(link, why, why_size); tries++) {
+    /* Try twice: if the runner has exited, the service manager starts a new one on connect. */
+    for (tries = 0; tries < 2 && !sent && connect_to_runner(link, why, why_size); tries++) {
         const int fd[RUNNER_DESCRIPTORS] = {pipes->in[0], pipes->out[1], pipes->err[1], pair[1]};
 
-        sent = send_call(link, data, len, fd);
+        sent = send_spawn_request(link, data, len, fd);
         if (!sent) {
             bool busy = errno == EAGAIN;
 
@@ -189,14 +189,15 @@ int runner_start(
     return pair[0];
 }
 
-void runner_tell(int program, char word)
+void runner_send_control_byte(int program, char command)
 {
-    if (send(program, &word, 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
-        errno = 0; /* it has ended, or its runner has: the link says so */
+    if (send(program, &command, 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
+        errno =
+            0; /* the program or the runner has exited; runner_has_program_exited reports that */
     }
 }
 
-bool runner_ended(int program, siginfo_t *info)
+bool runner_has_program_exited(int program, siginfo_t *info)
 {
     struct runner_end end;
     ssize_t got = recv(program, &end, sizeof end, MSG_DONTWAIT);
@@ -206,7 +207,7 @@ bool runner_ended(int program, siginfo_t *info)
         return false;
     }
     if (got == (ssize_t)sizeof end) {
-        info->si_pid = 1; /* somebody */
+        info->si_pid = 1; /* any non-zero PID marks the exit status as known */
         info->si_code = end.code >= 0 ? CLD_EXITED : CLD_KILLED;
         info->si_status = end.code >= 0 ? end.code : end.signal;
     }

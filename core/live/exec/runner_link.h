@@ -1,5 +1,5 @@
-/* The way to the runner (core/programs/runner), which starts hooks and the programs of policies as
- * another user, where the daemon is not root. For child.c, but for the first three. */
+/* Client of baton-runner (core/programs/runner), which starts hooks and the programs of policies as
+ * another user if the daemon is not root. The last three functions are for child.c. */
 #ifndef BATON_LIVE_EXEC_RUNNER_LINK_H
 #define BATON_LIVE_EXEC_RUNNER_LINK_H
 
@@ -9,24 +9,28 @@
 
 struct runner_link;
 
-/* For root that is about to become somebody else: start a runner of our own, as `user`. The
- * connection to it is in `out`. */
-enum baton_err runner_launch(const struct hooks_user *user, int *out, struct baton_error *error);
+/* Starts a private runner as `user`, and stores the socket to it in `out`. Called by root before it
+ * drops its privileges. */
+enum baton_err runner_fork_helper_process(
+    const struct hooks_user *user, int *out, struct baton_error *error);
 
-/* By `fd`, which is the link's own then; or, where that is 0, by the service manager's `socket`,
- * which must last. NULL: there is neither. */
+/* Creates a connection to baton-runner that owns `fd` or, if `fd` is 0, uses the service manager's
+ * `socket`, a path that must outlive the connection. Returns NULL if neither is given. */
 struct runner_link *runner_link_new(int fd, const char *socket);
 void runner_link_free(struct runner_link *link);
 
-/* Have a program started. The descriptor by which its end is told, or -1 with a sentence. */
-int runner_start(
+/* Starts a program through the runner. Returns the socket that reports its exit, or -1 and
+ * `why`. */
+int runner_request_program_spawn(
     struct runner_link *link, const struct program *program, const struct spawn_pipes *pipes,
     char *why, size_t why_size);
 
-/* RUNNER_TERM or RUNNER_STOP. */
-void runner_tell(int program, char word);
+/* Tells baton-runner to terminate or kill a program, on the socket that
+ * runner_request_program_spawn returned. */
+void runner_send_control_byte(int program, char command);
 
-/* Has it ended? As spawn_ended; where the runner is gone `info` is zero. */
-bool runner_ended(int program, siginfo_t *info);
+/* Returns true if the program has ended, like spawn_try_reap. `info` is zero if the runner has
+ * died. */
+bool runner_has_program_exited(int program, siginfo_t *info);
 
 #endif

@@ -1,15 +1,17 @@
 #include "live/exec/streams.h"
 
+#include "live/util.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define STREAM_READ_MAX  65536 /* bytes read of one stream in one turn of the loop */
-#define STREAM_DRAIN_MAX 32    /* reads of a stream after the end; then it is left */
-#define STREAM_REST_US   5000  /* between two reads of what is thrown away, where it rests */
+#define STREAM_READ_MAX  65536 /* bytes read per stream and event loop iteration */
+#define STREAM_DRAIN_MAX 32    /* maximum reads of a stream after the child has exited */
+#define STREAM_PAUSE_US  5000  /* delay between reads of excess output, if throttled */
 
-/* ---- What it says -------------------------------------------------------------------- */
+/* ---- Standard output and standard error ---- */
 
 static void stream_close(struct stream *stream)
 {
@@ -21,35 +23,19 @@ static void stream_close(struct stream *stream)
     stream->fd = -1;
 }
 
-static void stream_keep(
-    struct streams *streams, struct stream *stream, const char *text, size_t len)
-{
-    size_t room = stream->max - stream->len;
-    size_t keep = len < room ? len : room;
-
-    if (stream->len + keep + 1 > stream->size) {
-        stream->size = stream->size == 0 ? 256 : stream->size;
-        while (stream->size < stream->len + keep + 1) {
-            stream->size *= 2;
-        }
-        stream->text = realloc(stream->text, stream->size);
-    }
-    memcpy(stream->text + stream->len, text, keep);
-    stream->len += keep;
-    stream->text[stream->len] = 0;
-    streams->cut = streams->cut || keep < len;
-}
-
-/* False: nothing there now, or no more to come. */
+/* Reads once from the stream. Returns false if no data is available, at EOF, or on an error. */
 static bool stream_read(struct streams *streams, struct stream *stream)
 {
     static char buffer[STREAM_READ_MAX];
     ssize_t got = read(stream->fd, buffer, sizeof buffer);
 
     if (got > 0) {
-        stream_keep(streams, stream, buffer, (size_t)got);
-        if (stream->heard != NULL) {
-            stream->heard(streams->heard_arg, buffer, (size_t)got);
+        size_t room = stream->max - stream->len, keep = (size_t)got < room ? (size_t)got : room;
+
+        util_append_bytes(&stream->text, &stream->len, buffer, keep);
+        streams->truncated = streams->truncated || keep < (size_t)got;
+        if (stream->on_output != NULL) {
+            stream->on_output(streams->output_arg, buffer, (size_t)got);
         }
         return true;
     }
@@ -59,7 +45,7 @@ static bool stream_read(struct streams *streams, struct stream *stream)
     return false;
 }
 
-static void on_rested(evutil_socket_t fd, short what, void *arg)
+static void on_throttle_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct streams *streams = arg;
 
@@ -73,26 +59,25 @@ static void on_rested(evutil_socket_t fd, short what, void *arg)
     }
 }
 
-/* Who floods us waits for us: his pipe is full while we rest, and the loop is free for others. */
-static void rest_from(struct streams *streams, struct stream *stream)
+/* Pauses reading briefly. The flooding child blocks on its full pipe, which frees the event
+ * loop. */
+static void throttle_stream(struct streams *streams, struct stream *stream)
 {
-    const struct timeval rest = {0, STREAM_REST_US};
-
-    if (streams->rest == NULL) {
-        streams->rest = event_new(streams->base, -1, 0, on_rested, streams);
+    if (streams->throttle_timer == NULL) {
+        streams->throttle_timer = event_new(streams->base, -1, 0, on_throttle_timer, streams);
     }
-    event_add(streams->rest, &rest);
+    util_set_timer_us(streams->throttle_timer, STREAM_PAUSE_US);
     event_del(stream->event);
 }
 
-static void on_output(evutil_socket_t fd, short what, void *arg)
+static void on_output_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct streams *streams = arg;
     struct stream *stream = fd == streams->out.fd ? &streams->out : &streams->err;
 
     (void)what;
-    if (stream_read(streams, stream) && streams->rests && stream->len == stream->max) {
-        rest_from(streams, stream);
+    if (stream_read(streams, stream) && streams->throttle && stream->len == stream->max) {
+        throttle_stream(streams, stream);
     }
 }
 
@@ -106,101 +91,105 @@ static void stream_drain(struct streams *streams, struct stream *stream)
     stream_close(stream);
 }
 
-/* ---- What it is told ----------------------------------------------------------------- */
+/* ---- Standard input ---- */
 
-static void feed_close(struct streams *streams)
+static void close_stdin(struct streams *streams)
 {
-    if (streams->feed != NULL) {
-        event_free(streams->feed);
-        streams->feed = NULL;
+    if (streams->stdin_event != NULL) {
+        event_free(streams->stdin_event);
+        streams->stdin_event = NULL;
     }
-    if (streams->feed_fd >= 0) {
-        close(streams->feed_fd);
-        streams->feed_fd = -1;
+    if (streams->stdin_fd >= 0) {
+        close(streams->stdin_fd);
+        streams->stdin_fd = -1;
     }
     free(streams->input);
     streams->input = NULL;
 }
 
-static void on_feed(evutil_socket_t fd, short what, void *arg)
+static void on_stdin_writable(evutil_socket_t fd, short what, void *arg)
 {
     struct streams *streams = arg;
-    ssize_t put = write(fd, streams->input + streams->fed, streams->input_len - streams->fed);
+    ssize_t written =
+        write(fd, streams->input + streams->input_sent, streams->input_len - streams->input_sent);
 
     (void)what;
-    if (put > 0) {
-        streams->fed += (size_t)put;
+    if (written > 0) {
+        streams->input_sent += (size_t)written;
     }
-    if ((streams->fed == streams->input_len && !streams->talks) ||
-        (put < 0 && errno != EAGAIN && errno != EINTR)) {
-        feed_close(streams);
-    } else if (streams->fed == streams->input_len) {
-        explicit_bzero(streams->input, streams->input_len); /* it may hold a secret */
-        event_del(streams->feed);
+    if ((streams->input_sent == streams->input_len && !streams->keep_stdin) ||
+        (written < 0 && errno != EAGAIN && errno != EINTR)) {
+        close_stdin(streams);
+    } else if (streams->input_sent == streams->input_len) {
+        explicit_bzero(streams->input, streams->input_len); /* the input may contain a secret */
+        event_del(streams->stdin_event);
     }
 }
 
-bool streams_write(struct streams *streams, const char *text, size_t len)
+bool streams_queue_stdin_data(struct streams *streams, const char *text, size_t len)
 {
-    size_t left = streams->input_len - streams->fed;
+    size_t left = streams->input_len - streams->input_sent;
     char *all;
 
-    if (streams->feed == NULL || (left > 0 && left + len > STREAMS_WAIT_MAX)) {
+    if (streams->stdin_event == NULL || (left > 0 && left + len > STREAMS_WAIT_MAX)) {
         return false;
     }
     all = malloc(left + len);
-    memcpy(all, streams->input + streams->fed, left);
+    memcpy(all, streams->input + streams->input_sent, left);
     memcpy(all + left, text, len);
     free(streams->input);
     streams->input = all;
     streams->input_len = left + len;
-    streams->fed = 0;
-    return event_add(streams->feed, NULL) == 0;
+    streams->input_sent = 0;
+    return event_add(streams->stdin_event, NULL) == 0;
 }
 
-/* ---- All three ------------------------------------------------------------------------- */
+/* ---- All three streams ---- */
 
 static bool watch_output(struct streams *streams, struct stream *stream, int *fd)
 {
-    stream->event = event_new(streams->base, *fd, EV_READ | EV_PERSIST, on_output, streams);
+    stream->event =
+        event_new(streams->base, *fd, EV_READ | EV_PERSIST, on_output_readable, streams);
     stream->fd = *fd;
     *fd = -1;
     return event_add(stream->event, NULL) == 0;
 }
 
-static bool watch_input(struct streams *streams, const struct child_setup *setup, int *fd)
+static bool start_writing_child_stdin(
+    struct streams *streams, const struct child_setup *setup, int *fd)
 {
-    if (setup->input_len == 0 && !setup->talks) {
+    if (setup->input_len == 0 && !setup->keep_stdin) {
         return true;
     }
     streams->input = malloc(setup->input_len + 1);
-    streams->feed = event_new(streams->base, *fd, EV_WRITE | EV_PERSIST, on_feed, streams);
+    streams->stdin_event =
+        event_new(streams->base, *fd, EV_WRITE | EV_PERSIST, on_stdin_writable, streams);
     memcpy(streams->input, setup->input_len > 0 ? setup->input : "", setup->input_len);
     streams->input_len = setup->input_len;
-    streams->feed_fd = *fd;
+    streams->stdin_fd = *fd;
     *fd = -1;
-    return event_add(streams->feed, NULL) == 0;
+    return event_add(streams->stdin_event, NULL) == 0;
 }
 
 void streams_init(struct streams *streams, struct event_base *base, const struct child_setup *setup)
 {
-    *streams = (struct streams){.base = base, .feed_fd = -1, .heard_arg = setup->heard_arg};
-    streams->out.heard = setup->heard;
-    streams->err.heard = setup->heard_errors;
+    *streams = (struct streams){.base = base, .stdin_fd = -1, .output_arg = setup->output_arg};
+    streams->out.on_output = setup->on_stdout;
+    streams->err.on_output = setup->on_stderr;
     streams->out.fd = streams->err.fd = -1;
     streams->out.max = setup->output_max;
     streams->err.max =
         setup->output_max > setup->errors_min ? setup->output_max : setup->errors_min;
-    streams->talks = setup->talks;
-    streams->rests = setup->program.reaped;
+    streams->keep_stdin = setup->keep_stdin;
+    streams->throttle = setup->program.reaped;
 }
 
-bool streams_watch(
+bool streams_register_pipe_events(
     struct streams *streams, const struct child_setup *setup, struct spawn_pipes *pipes)
 {
     return watch_output(streams, &streams->out, &pipes->out[0]) &&
            watch_output(streams, &streams->err, &pipes->err[0]) &&
-           watch_input(streams, setup, &pipes->in[1]);
+           start_writing_child_stdin(streams, setup, &pipes->in[1]);
 }
 
 void streams_drain(struct streams *streams)
@@ -211,12 +200,12 @@ void streams_drain(struct streams *streams)
 
 void streams_close(struct streams *streams)
 {
-    feed_close(streams);
+    close_stdin(streams);
     stream_close(&streams->out);
     stream_close(&streams->err);
-    if (streams->rest != NULL) {
-        event_free(streams->rest);
-        streams->rest = NULL;
+    if (streams->throttle_timer != NULL) {
+        event_free(streams->throttle_timer);
+        streams->throttle_timer = NULL;
     }
 }
 
@@ -227,9 +216,9 @@ void streams_free(struct streams *streams)
     free(streams->err.text);
 }
 
-void streams_peek(const struct streams *streams, struct child_result *result)
+void streams_peek_output(const struct streams *streams, struct child_result *result)
 {
-    result->cut = streams->cut;
+    result->truncated = streams->truncated;
     result->out = streams->out.text != NULL ? streams->out.text : "";
     result->out_len = streams->out.len;
     result->err = streams->err.text != NULL ? streams->err.text : "";

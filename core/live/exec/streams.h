@@ -1,50 +1,50 @@
-/* What a program is told and what it says, by three pipes on the loop. What it says is kept up to a
- * limit; the rest is read and thrown away. For child.c and mux.c. */
+/* Handles a program's stdin, stdout and stderr pipes on the event loop. Output is kept up to a
+ * limit; the excess is read and discarded. Used by child.c and mux.c. */
 #ifndef BATON_LIVE_EXEC_STREAMS_H
 #define BATON_LIVE_EXEC_STREAMS_H
 
 #include "live/exec/child.h"
 #include "system/spawn.h"
 
-#define STREAMS_WAIT_MAX (1 << 20) /* bytes that a program was told and has not read yet */
+#define STREAMS_WAIT_MAX (1 << 20) /* maximum bytes of input queued for a program */
 
-struct stream {          /* what it says */
-    struct event *event; /* NULL: closed */
+struct stream {          /* captured stdout or stderr */
+    struct event *event; /* read event; NULL: the pipe is closed */
     int fd;
     char *text;
-    size_t len, size, max;
-    child_heard_fn *heard;
+    size_t len, max;
+    child_output_fn *on_output;
 };
 
 struct streams {
     struct event_base *base;
-    struct event *feed, *rest;
-    int feed_fd;
+    struct event *stdin_event, *throttle_timer;
+    int stdin_fd;
     char *input;
-    size_t input_len, fed;
+    size_t input_len, input_sent;
     struct stream out, err;
-    bool cut;
-    bool talks; /* its input stays open: streams_write */
-    bool rests; /* who floods us waits for us */
-    void *heard_arg;
+    bool truncated;
+    bool keep_stdin; /* stdin stays open for streams_queue_stdin_data */
+    bool throttle;   /* read slowly once the output exceeds its limit */
+    void *output_arg;
 };
 
-/* Limits, and who hears it; nothing is open yet. */
+/* Sets the output limits and callbacks from `setup`. Opens nothing. */
 void streams_init(
     struct streams *streams, struct event_base *base, const struct child_setup *setup);
-/* Take our ends of the pipes, which are -1 there then. False with errno: some are taken, too. */
-bool streams_watch(
+/* Takes over the parent's pipe ends, setting them to -1 in `pipes`. On failure, returns false with
+ * errno set; some ends may have been taken already. */
+bool streams_register_pipe_events(
     struct streams *streams, const struct child_setup *setup, struct spawn_pipes *pipes);
-/* More input, behind what is still to be written. False: it is closed, or too much waits already.
- */
-bool streams_write(struct streams *streams, const char *text, size_t len);
-/* Read what is there still, and close. Somebody else may hold a pipe open (a service that was
- * started): that is not waited for. */
+/* Appends data to the pending input. Returns false if stdin is closed or the buffer is full. */
+bool streams_queue_stdin_data(struct streams *streams, const char *text, size_t len);
+/* Reads the remaining output and closes the pipes. Does not wait for EOF, because another process,
+ * such as a service that the program started, may keep a pipe open. */
 void streams_drain(struct streams *streams);
 void streams_close(struct streams *streams);
-/* Also the texts. */
+/* Closes the pipes and frees the captured output. */
 void streams_free(struct streams *streams);
-/* What it has said so far; of the result nothing else is touched. */
-void streams_peek(const struct streams *streams, struct child_result *result);
+/* Sets the output fields of `result` to the output captured so far; leaves other fields alone. */
+void streams_peek_output(const struct streams *streams, struct child_result *result);
 
 #endif

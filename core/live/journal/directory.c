@@ -1,4 +1,4 @@
-/* The state directory and its lock. */
+/* Creates, checks and locks the state directory. */
 #include "live/journal/directory.h"
 
 #include "system/trust.h"
@@ -19,11 +19,11 @@
 
 #define CIFS_MAGIC 0xff534d42u
 #define SMB2_MAGIC 0xfe534d42u
-#define LOCK_TRIES 500 /* 10 ms apart */
+#define LOCK_TRIES 500 /* attempts to lock the directory, 10 ms apart */
 
-/* WAL needs memory shared by all who have the file open, which no network file system
- * gives. And a share is just what may be gone when a handover must be recorded. */
-static bool on_network(const char *path)
+/* Returns true for NFS and SMB. SQLite's WAL needs shared memory, which they do not provide, and a
+ * share may be unavailable exactly when a move must be recorded. */
+static bool is_on_network_filesystem(const char *path)
 {
     struct statfs fs;
     unsigned type;
@@ -36,23 +36,24 @@ static bool on_network(const char *path)
            type == SMB2_MAGIC;
 }
 
-static enum baton_err check_directory(const char *path, struct baton_error *error)
+static enum baton_err create_and_check_state_directory(const char *path, struct baton_error *error)
 {
     struct stat st;
     char why[1000];
 
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
         return baton_fail(
-            error, BATON_IO, "state directory %s can't be made: %s; make it, or name another", path,
+            error, BATON_IO,
+            "can't create state directory %s: %s; create it, or configure another directory", path,
             strerror(errno));
     }
     if (stat(path, &st) != 0) {
         return baton_fail(error, BATON_IO, "state directory %s: %s", path, strerror(errno));
     }
-    if (!trust_path(path, TRUST_FOLDER, why, sizeof why)) {
+    if (!trust_check_file_and_parent_dirs(path, TRUST_DIRECTORY, why, sizeof why)) {
         return baton_fail(error, BATON_INVALID, "state directory: %s", why);
     }
-    if (on_network(path)) {
+    if (is_on_network_filesystem(path)) {
         return baton_fail(
             error, BATON_INVALID,
             "state directory %s is on a network file system: it must be on a local disk", path);
@@ -60,7 +61,7 @@ static enum baton_err check_directory(const char *path, struct baton_error *erro
     return BATON_OK;
 }
 
-static long owner_of(int fd)
+static long read_lock_owner_pid(int fd)
 {
     char text[32] = "";
     ssize_t got = pread(fd, text, sizeof text - 1, 0);
@@ -68,21 +69,21 @@ static long owner_of(int fd)
     return got > 0 ? strtol(text, NULL, 10) : 0;
 }
 
-static bool owner_lives(int fd)
+static bool is_lock_owner_alive(int fd)
 {
-    long pid = owner_of(fd);
+    long pid = read_lock_owner_pid(fd);
 
     return pid > 0 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
 }
 
-/* 0, or an errno. A child shares its parent's lock from fork to exec, so the lock can outlive a
- * controller for a moment; that is waited for. */
+/* Locks the file and returns 0 or an errno. Retries if the lock's owner has exited: a child shares
+ * its parent's lock between fork and exec, so the lock can briefly outlive a controller. */
 static int lock_file(int fd)
 {
     for (int tries = 1; flock(fd, LOCK_EX | LOCK_NB) != 0; tries++) {
         int failed = errno;
 
-        if (failed != EWOULDBLOCK || owner_lives(fd) || tries == LOCK_TRIES) {
+        if (failed != EWOULDBLOCK || is_lock_owner_alive(fd) || tries == LOCK_TRIES) {
             return failed;
         }
         usleep(10000);
@@ -90,25 +91,25 @@ static int lock_file(int fd)
     return 0;
 }
 
-static enum baton_err refuse_directory(const char *path, int fd, struct baton_error *error)
+static enum baton_err report_directory_in_use(const char *path, int fd, struct baton_error *error)
 {
     char who[48] = "another process";
-    long pid = owner_of(fd);
+    long pid = read_lock_owner_pid(fd);
 
     if (pid > 0) {
         snprintf(who, sizeof who, "process %ld", pid);
     }
     return baton_fail(
         error, BATON_REFUSED,
-        "state directory %s is in use by %s: only one controller may run on it; stop that one "
-        "first, or name another directory",
+        "state directory %s is in use by %s: only one controller may use it; stop that process "
+        "first, or configure another directory",
         path, who);
 }
 
 enum baton_err directory_lock(const char *path, int *fd, struct baton_error *error)
 {
     char file[PATH_MAX], pid[32];
-    enum baton_err err = check_directory(path, error);
+    enum baton_err err = create_and_check_state_directory(path, error);
     int lock, len, failed;
 
     if (err != BATON_OK) {
@@ -127,14 +128,14 @@ enum baton_err directory_lock(const char *path, int *fd, struct baton_error *err
     failed = lock_file(lock);
     if (failed != 0) {
         err = failed == EWOULDBLOCK
-                  ? refuse_directory(path, lock, error)
+                  ? report_directory_in_use(path, lock, error)
                   : baton_fail(error, BATON_IO, "lock %s: %s", file, strerror(failed));
         close(lock);
         return err;
     }
     len = snprintf(pid, sizeof pid, "%ld\n", (long)getpid());
     if (ftruncate(lock, 0) != 0 || pwrite(lock, pid, (size_t)len, 0) != len) {
-        errno = 0; /* on a full disk the lock holds all the same; only the number is missing */
+        errno = 0; /* on a full disk the lock still works; only the PID is missing */
     }
     *fd = lock;
     return BATON_OK;
@@ -143,7 +144,7 @@ enum baton_err directory_lock(const char *path, int *fd, struct baton_error *err
 void directory_unlock(int fd)
 {
     if (ftruncate(fd, 0) != 0) {
-        errno = 0; /* a stale number in a lock that nobody holds does no harm */
+        errno = 0; /* a stale PID in an unlocked file is harmless */
     }
     close(fd);
 }

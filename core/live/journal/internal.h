@@ -1,31 +1,25 @@
-/* Private to core/live/journal: the queue between the loop and the worker.
+/* Private to core/live/journal: the job queue between the event loop and the worker thread.
  *
- * The loop's thread numbers what it is given (so that ids follow the order of the calls),
- * copies it and wakes the worker. The worker does job after job and hands each back through
- * a list and an eventfd. It sleeps without a time limit while nothing waits.
- */
+ * The event loop assigns ids (so that they follow the order of the calls), copies the data and
+ * wakes the worker. The worker runs the jobs in order and returns each through a list and an
+ * eventfd. It sleeps without a timeout while nothing is pending. */
 #ifndef BATON_LIVE_JOURNAL_INTERNAL_H
 #define BATON_LIVE_JOURNAL_INTERNAL_H
 
 #include "live/journal/journal.h"
 #include "live/journal/store.h"
+#include "live/util.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#define WORKER_BATCH 512 /* observations that are written at once */
+#define WORKER_BATCH 512 /* number of queued probe results that triggers a write */
 
 enum job_kind {
     JOB_RECORD = 0,
     JOB_HISTORY,
     JOB_RECALL
-};
-
-struct recall { /* on the stack of the one who waits */
-    const struct site *site;
-    struct group_memory *memory;
-    bool done;
 };
 
 struct job {
@@ -34,17 +28,19 @@ struct job {
     enum baton_err err;
     struct baton_error error;
     void *arg;
-    /* RECORD */
-    journal_done_fn *recorded;
+    /* Fields of a job that writes journal records (JOB_RECORD). */
+    journal_done_fn *on_recorded;
     int64_t seq;
     int count;
     struct store_record *record;
-    /* HISTORY */
-    journal_rows_fn *answered;
-    struct journal_query query; /* its texts are owned */
+    /* Fields of a job that queries the history (JOB_HISTORY). */
+    journal_rows_fn *on_rows;
+    struct journal_query query; /* the job owns the query's strings */
     json_t *rows;
-    /* RECALL */
-    struct recall *recall;
+    /* Fields of a job that loads a group's saved state (JOB_RECALL). */
+    const struct site *site;
+    struct group_memory *memory;
+    bool recalled; /* the job has completed */
 };
 
 struct batch {
@@ -53,68 +49,68 @@ struct batch {
 };
 
 struct journal {
-    struct store *store; /* the worker's, while it runs */
+    struct store *store; /* database connection; owned by the worker while it runs */
     int lock;
     int64_t keep_ms;
-    int wake_fd;                /* eventfd: something is done */
-    struct event *wake, *later; /* the next answer from the history is due */
+    int wake_fd; /* eventfd that signals a completed job */
+    struct event *wake,
+        *history_timer; /* read event of wake_fd; timer for the next history result */
     pthread_t thread;
-    pthread_mutex_t mutex; /* for what follows, up to `stop` */
-    pthread_cond_t given, recalled, asked;
+    pthread_mutex_t mutex; /* protects the following fields, up to `warning` */
+    pthread_cond_t job_queued, recalled, read_queued;
     struct job *jobs, *done, *reads;
     int n_jobs, n_reads;
-    int n_answers; /* of `done`: those with rows */
+    int n_answers; /* number of finished history queries not yet delivered */
     struct batch waiting;
-    int64_t due_ms; /* when `waiting` is written */
+    int64_t due_ms; /* time at which the queued probe results must be written */
     bool stop;
-    char news[GROUP_TEXT_MAX]; /* for journal_news */
-    /* The loop's. */
+    char warning[GROUP_TEXT_MAX]; /* pending text for journal_pop_warning */
+    /* Fields used by the event loop's thread. */
     int64_t last_id;
-    int64_t ran_ms, boot_ms; /* of the last observation; see count_on */
-    /* The worker's. */
-    struct batch writing; /* swapped with `waiting`; kept while it can't be written */
+    int64_t ran_ms, boot_ms; /* batond's run time and the uptime at the last probe result */
+    /* Fields used by the worker thread. */
+    struct batch writing; /* probe results being written; kept if the write fails */
     int64_t retry_ms, pruned_ms, newest_ran_ms, reported_ms;
     bool pruning;
-    bool unsettled;         /* there are records that only the -wal has */
-    _Atomic int64_t errors; /* writes that failed, for the loop too */
-    /* The reader's. */
+    bool needs_checkpoint;  /* some records are only in the -wal file */
+    _Atomic int64_t errors; /* number of failed writes; also read by the event loop */
+    /* Fields used by the reader thread. */
     pthread_t reader;
-    bool reads_beside; /* it runs */
-    atomic_bool hurry; /* it is to end */
+    bool reader_running;         /* the reader thread is running */
+    atomic_bool reader_stopping; /* the reader thread must finish quickly and exit */
     int64_t read_began_ms;
 };
 
-/* Milliseconds of the clock that the worker waits by. */
+/* Returns CLOCK_MONOTONIC in milliseconds, the clock of the worker's timeouts. */
 int64_t worker_now_ms(void);
 
-/* A thread that takes no signal. */
-enum baton_err worker_thread(
+enum baton_err worker_create_thread(
     pthread_t *thread, void *(*run)(void *), struct journal *j, struct baton_error *error);
+enum baton_err journal_start_worker_thread(struct journal *j, struct baton_error *error);
 
-enum baton_err worker_start(struct journal *j, struct baton_error *error);
+/* Lets the journal's worker thread finish the queued jobs, and joins it. */
+void journal_stop_worker_thread(struct journal *j);
 
-/* Let the worker finish what was given, and end it. */
-void worker_stop(struct journal *j);
+/* Runs the next job or background task, jobs first; returns false if there is none. The caller is
+ * the worker (any thread once it has exited) and holds the mutex, which is released meanwhile. */
+bool worker_run_next_journal_job(struct journal *j);
 
-/* Do the next thing; false where there is none. Records go first. Called with the mutex,
- * which is let go meanwhile; by the worker, or when it has ended. */
-bool worker_work(struct journal *j);
+/* Recreates the state directory, its lock and the database if they were deleted or replaced. The
+ * caller is the worker (any thread once it has exited) and must not hold the mutex. */
+enum baton_err worker_recreate_deleted_files(struct journal *j, struct baton_error *error);
 
-/* See to it that the directory, its lock and the file are those that were opened, or make them
- * anew. Without the mutex; by the worker, or when it has ended. */
-enum baton_err worker_restore(struct journal *j, struct baton_error *error);
+/* Writes all queued probe results. The caller is the worker thread (any thread once it has exited)
+ * and must not hold the mutex. */
+void worker_flush_probe_results(struct journal *j);
 
-/* Write all that is observed by now. Without the mutex; by the worker, or when it has
- * ended. */
-void worker_flush(struct journal *j);
+enum baton_err journal_start_reader_thread(struct journal *j, struct baton_error *error);
+/* Finishes the queued queries with a short timeout, and joins the reader. Call after
+ * journal_stop_worker_thread. */
+void journal_stop_reader_thread(struct journal *j);
+/* Queues a history query for the reader thread. Only the worker thread, while it runs, may call. */
+void journal_queue_history_query(struct journal *j, struct job *job);
 
-enum baton_err reader_start(struct journal *j, struct baton_error *error);
-/* Answer what was given, in a hurry, and end. After the worker. */
-void reader_stop(struct journal *j);
-/* A question to the history: it will be handed back. By the worker, or when it has ended. */
-void reader_give(struct journal *j, struct job *job);
-
-/* The job is over: to the list of the done, and wake the loop. Without the mutex. */
-void worker_hand_back(struct journal *j, struct job *job);
+/* Moves a finished job to `done` and wakes the event loop. The caller must not hold the mutex. */
+void worker_complete_job(struct journal *j, struct job *job);
 
 #endif

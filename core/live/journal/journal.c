@@ -1,4 +1,4 @@
-/* The journal's calls: taking jobs, handing back what is done, on the loop. */
+/* The journal's API on the event loop: queues jobs for the worker and delivers their results. */
 #include "live/journal/journal.h"
 
 #include "internal.h"
@@ -15,15 +15,15 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define JOBS_MAX         1024  /* that wait; more are refused */
-#define OBSERVATIONS_MAX 4096  /* that wait; newer ones are dropped */
-#define QUIET_MS         10000 /* observations wait so long to be written together */
-#define RECORD_MS        1000 /* observations that led to a record are written this long after it */
-#define CLOSE_ROUNDS     16   /* completions of the end may give more, so many times over */
-#define HISTORY_ROW_US   20   /* after an answer the next one waits so long for each of its rows */
-#define QUERY_TEXTS      5    /* of a question to the history */
+#define JOBS_MAX         1024  /* maximum queued jobs; further ones are refused */
+#define OBSERVATIONS_MAX 4096  /* maximum queued probe results; newer ones are dropped */
+#define BATCH_DELAY_MS   10000 /* delay for batching probe results into one write */
+#define RECORD_MS        1000  /* maximum delay of probe results after an event is recorded */
+#define CLOSE_ROUNDS     16    /* at close, callbacks may queue new jobs this many times */
+#define HISTORY_ROW_US   20    /* delay per delivered row before the next history result */
+#define QUERY_TEXTS      5     /* number of string fields in struct journal_query */
 
-static const char **query_text(struct journal_query *query, int i)
+static const char **get_query_string_field(struct journal_query *query, int i)
 {
     const char **const text[QUERY_TEXTS] = {
         &query->group, &query->node, &query->kind, &query->probe, &query->search};
@@ -40,16 +40,16 @@ static void job_free(struct job *job)
     }
     free(job->record);
     for (i = 0; i < QUERY_TEXTS; i++) {
-        free((char *)(uintptr_t)*query_text(&job->query, i));
+        free((char *)(uintptr_t)*get_query_string_field(&job->query, i));
     }
     json_decref(job->rows);
     free(job);
 }
 
-/* ---- Completions, on the loop ---- */
+/* ---- Completion callbacks, on the event loop ---- */
 
-/* The next one that is done: records first, moves wait for them. */
-static struct job *take_done(struct journal *j, bool history)
+/* Removes and returns the next completed job, or NULL. Records go first, as moves wait for them. */
+static struct job *pop_completed_job(struct journal *j, bool history)
 {
     struct job *job;
 
@@ -63,51 +63,52 @@ static struct job *take_done(struct journal *j, bool history)
     }
     if (job != NULL && job->rows != NULL) {
         j->n_answers--;
-        pthread_cond_signal(&j->asked);
+        pthread_cond_signal(&j->read_queued);
     }
     pthread_mutex_unlock(&j->mutex);
     return job;
 }
 
-static void deliver(struct job *job)
+static void deliver_job_result(struct job *job)
 {
     const struct baton_error *failed = job->err != BATON_OK ? &job->error : NULL;
 
-    if (job->kind == JOB_RECORD && job->recorded != NULL) {
-        job->recorded(job->arg, job->seq, failed);
+    if (job->kind == JOB_RECORD && job->on_recorded != NULL) {
+        job->on_recorded(job->arg, job->seq, failed);
     } else if (job->kind == JOB_HISTORY) {
         json_t *rows = job->rows;
 
         job->rows = NULL;
-        job->answered(job->arg, rows, failed);
+        job->on_rows(job->arg, rows, failed);
     }
     job_free(job);
 }
 
-static void deliver_all(struct journal *j)
+static void deliver_all_results(struct journal *j)
 {
     struct job *job;
 
-    while ((job = take_done(j, true)) != NULL) {
-        deliver(job);
+    while ((job = pop_completed_job(j, true)) != NULL) {
+        deliver_job_result(job);
     }
 }
 
-/* Thousands of rows keep the loop busy until they are text, and encrypted. However many ask for
- * them, it has most of its time for everything else. */
-static void deliver_history(struct journal *j)
+/* Delivers one history result, then pauses in proportion to its size. Serialising and encrypting
+ * thousands of rows is slow, and must not take most of the event loop's time. */
+static void deliver_history_result(struct journal *j)
 {
-    struct job *job = event_pending(j->later, EV_TIMEOUT, NULL) ? NULL : take_done(j, true);
-    struct timeval rest = {0};
+    struct job *job =
+        event_pending(j->history_timer, EV_TIMEOUT, NULL) ? NULL : pop_completed_job(j, true);
+    struct timeval delay = {0};
 
     if (job != NULL) {
-        rest.tv_usec = (suseconds_t)json_array_size(job->rows) * HISTORY_ROW_US;
-        deliver(job);
-        event_add(j->later, &rest);
+        delay.tv_usec = (suseconds_t)json_array_size(job->rows) * HISTORY_ROW_US;
+        deliver_job_result(job);
+        event_add(j->history_timer, &delay);
     }
 }
 
-static void on_wake(evutil_socket_t fd, short what, void *arg)
+static void on_journal_wakeup(evutil_socket_t fd, short what, void *arg)
 {
     struct journal *j = arg;
     struct job *job;
@@ -116,23 +117,24 @@ static void on_wake(evutil_socket_t fd, short what, void *arg)
     if ((what & EV_READ) != 0 && read(fd, &count, sizeof count) != sizeof count) {
         return;
     }
-    while ((job = take_done(j, false)) != NULL) {
-        deliver(job);
+    while ((job = pop_completed_job(j, false)) != NULL) {
+        deliver_job_result(job);
     }
-    deliver_history(j);
+    deliver_history_result(j);
 }
 
 /* ---- Open and close ---- */
 
-static enum baton_err journal_listen_on(
+static enum baton_err create_wakeup_events(
     struct journal *j, struct event_base *base, struct baton_error *error)
 {
     j->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    j->wake = event_new(base, j->wake_fd, EV_READ | EV_PERSIST, on_wake, j);
-    j->later = evtimer_new(base, on_wake, j);
+    j->wake = event_new(base, j->wake_fd, EV_READ | EV_PERSIST, on_journal_wakeup, j);
+    j->history_timer = evtimer_new(base, on_journal_wakeup, j);
     if (j->wake_fd < 0 || event_add(j->wake, NULL) != 0) {
         return baton_fail(
-            error, BATON_IO, "journal: its thread can't wake the loop: %s", strerror(errno));
+            error, BATON_IO, "journal: can't set up the eventfd for its worker thread: %s",
+            strerror(errno));
     }
     return BATON_OK;
 }
@@ -141,9 +143,7 @@ static void journal_free(struct journal *j)
 {
     if (j->wake != NULL) {
         event_free(j->wake);
-    }
-    if (j->later != NULL) {
-        event_free(j->later);
+        event_free(j->history_timer);
     }
     if (j->wake_fd >= 0) {
         close(j->wake_fd);
@@ -154,9 +154,9 @@ static void journal_free(struct journal *j)
     }
     free(j->waiting.row);
     free(j->writing.row);
-    pthread_cond_destroy(&j->given);
+    pthread_cond_destroy(&j->job_queued);
     pthread_cond_destroy(&j->recalled);
-    pthread_cond_destroy(&j->asked);
+    pthread_cond_destroy(&j->read_queued);
     pthread_mutex_destroy(&j->mutex);
     free(j);
 }
@@ -167,14 +167,14 @@ static struct journal *journal_new(void)
     pthread_condattr_t attr;
 
     j->lock = j->wake_fd = -1;
-    j->pruned_ms = INT64_MIN / 2; /* the first batch brings the first look */
-    j->boot_ms = INT64_MAX;       /* the first observation counts no time */
+    j->pruned_ms = INT64_MIN / 2; /* delete old probe results after the first write */
+    j->boot_ms = INT64_MAX;       /* the first probe result adds no run time */
     pthread_condattr_init(&attr);
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
     pthread_mutex_init(&j->mutex, NULL);
-    pthread_cond_init(&j->given, &attr);
+    pthread_cond_init(&j->job_queued, &attr);
     pthread_cond_init(&j->recalled, &attr);
-    pthread_cond_init(&j->asked, &attr);
+    pthread_cond_init(&j->read_queued, &attr);
     pthread_condattr_destroy(&attr);
     return j;
 }
@@ -193,21 +193,21 @@ enum baton_err journal_open(
         err = store_open(file, &j->store, error);
     }
     if (err == BATON_OK) {
-        err = store_last_id(j->store, &j->last_id, error);
+        err = store_read_last_id(j->store, &j->last_id, error);
     }
     if (err == BATON_OK) {
-        err = store_last_ran(j->store, &j->ran_ms, error);
+        err = store_read_daemon_run_time(j->store, &j->ran_ms, error);
     }
     if (err == BATON_OK) {
-        err = journal_listen_on(j, setup->base, error);
+        err = create_wakeup_events(j, setup->base, error);
     }
     if (err == BATON_OK) {
-        err = reader_start(j, error);
+        err = journal_start_reader_thread(j, error);
     }
     if (err == BATON_OK) {
-        err = worker_start(j, error);
+        err = journal_start_worker_thread(j, error);
         if (err != BATON_OK) {
-            reader_stop(j);
+            journal_stop_reader_thread(j);
         }
     }
     if (err != BATON_OK) {
@@ -218,38 +218,35 @@ enum baton_err journal_open(
     return BATON_OK;
 }
 
-void journal_close(struct journal *journal)
+void journal_close(struct journal *j)
 {
-    struct journal *j = journal;
     int round;
 
     if (j == NULL) {
         return;
     }
-    worker_stop(j);
-    reader_stop(j);
+    journal_stop_worker_thread(j);
+    journal_stop_reader_thread(j);
     for (round = 0; round < CLOSE_ROUNDS && (j->done != NULL || j->jobs != NULL); round++) {
-        deliver_all(j);
+        deliver_all_results(j);
         pthread_mutex_lock(&j->mutex);
         while (j->jobs != NULL) {
-            worker_work(j);
+            worker_run_next_journal_job(j);
         }
         pthread_mutex_unlock(&j->mutex);
     }
-    worker_restore(j, NULL);
-    worker_flush(j);
+    worker_recreate_deleted_files(j, NULL);
+    worker_flush_probe_results(j);
     while (j->done != NULL) {
-        struct job *job = take_done(j, true);
-
-        job_free(job);
+        job_free(pop_completed_job(j, true));
     }
     journal_free(j);
 }
 
-/* ---- Giving jobs ---- */
+/* ---- Submitting jobs ---- */
 
-/* A job that can't be taken is answered all the same, at once. */
-static void journal_give(struct journal *j, struct job *job)
+/* Queues a job for the worker. If the queue is full, the job completes at once with an error. */
+static void submit_job(struct journal *j, struct job *job)
 {
     int64_t soon_ms = worker_now_ms() + RECORD_MS;
     bool full;
@@ -262,70 +259,71 @@ static void journal_give(struct journal *j, struct job *job)
         if (job->kind == JOB_RECORD && j->due_ms > soon_ms) {
             j->due_ms = soon_ms;
         }
-        pthread_cond_signal(&j->given);
+        pthread_cond_signal(&j->job_queued);
     }
     pthread_mutex_unlock(&j->mutex);
     if (full) {
         job->err = baton_fail(
             &job->error, BATON_LIMIT,
-            "journal: %d jobs are already waiting: the disk is too slow or hangs; look at its load",
+            "journal: %d jobs are already waiting: the disk is too slow or hangs; check its load",
             JOBS_MAX);
-        worker_hand_back(j, job);
+        worker_complete_job(j, job);
     }
 }
 
-static void journal_copy(char *to, size_t size, const char *text)
+static void copy_optional_text(char *to, size_t size, const char *text)
 {
     snprintf(to, size, "%s", text != NULL ? text : "");
 }
 
-static const char *outcome_of_record(const struct group_record *record)
+static const char *get_record_outcome_name(const struct group_record *record)
 {
     bool ends = record->kind == GROUP_REC_STEP_END || record->kind == GROUP_REC_MOVE_END;
 
     return ends ? group_outcome_name((enum group_outcome)record->outcome) : NULL;
 }
 
-/* Numbers mean something to this process and this configuration only: keep names. */
-static void name_ends(
+/* Stores a record's source and target (nodes or states) as names, because indexes are valid only
+ * for this process and configuration. */
+static void copy_record_source_and_target(
     struct store_record *to, const struct group *group, const struct group_record *record)
 {
     to->row = record->row;
     if (record->kind == GROUP_REC_TRANSITION) {
-        journal_copy(to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
-        journal_copy(to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
+        copy_optional_text(to->from, sizeof to->from, fsm_state_name((enum fsm_state)record->from));
+        copy_optional_text(to->to, sizeof to->to, fsm_state_name((enum fsm_state)record->to));
     } else if (record->kind == GROUP_REC_MOVE_BEGIN) {
         if (record->from != GROUP_NOBODY) {
-            journal_copy(to->from, sizeof to->from, group_node_name(group, record->from));
+            copy_optional_text(to->from, sizeof to->from, group_node_name(group, record->from));
         }
         if (record->to != GROUP_NOBODY) {
-            journal_copy(to->to, sizeof to->to, group_node_name(group, record->to));
+            copy_optional_text(to->to, sizeof to->to, group_node_name(group, record->to));
         }
     }
 }
 
-static void fill_record(
+static void convert_record_to_db_row(
     struct store_record *to, const char *name, const struct group *group,
     const struct group_record *record)
 {
-    journal_copy(to->group, sizeof to->group, name);
+    copy_optional_text(to->group, sizeof to->group, name);
     to->seq = record->seq;
-    to->start_record = record->start_record != NULL ? strdup(record->start_record) : NULL;
+    to->start_record = util_strdup_or_null(record->start_record);
     to->epoch = record->epoch;
-    to->plan = record->move_id;
-    to->kind = group_record_name(record->kind);
+    to->move_id = record->move_id;
+    to->kind = group_record_kind_name(record->kind);
     if (record->move_kind != GROUP_MOVE_NONE) {
-        to->move_kind = group_move_name((enum group_move_kind)record->move_kind);
+        to->move_kind = group_move_kind_name((enum group_move_kind)record->move_kind);
     }
-    to->outcome = outcome_of_record(record);
+    to->outcome = get_record_outcome_name(record);
     to->step = record->step;
     to->attempt = record->attempt;
     if (record->node != GROUP_NOBODY) {
-        journal_copy(to->node, sizeof to->node, group_node_name(group, record->node));
+        copy_optional_text(to->node, sizeof to->node, group_node_name(group, record->node));
     }
-    name_ends(to, group, record);
-    journal_copy(to->name, sizeof to->name, record->name);
-    journal_copy(to->text, sizeof to->text, record->text);
+    copy_record_source_and_target(to, group, record);
+    copy_optional_text(to->name, sizeof to->name, record->name);
+    copy_optional_text(to->text, sizeof to->text, record->text);
     for (int i = 0; i < 2; i++) {
         bool zero_counts = record->kind == GROUP_REC_DRILL || record->kind == GROUP_REC_BELIEF;
 
@@ -333,7 +331,7 @@ static void fill_record(
     }
 }
 
-void journal_record(
+void journal_queue_record_write(
     struct journal *journal, const char *name, const struct group *group,
     const struct group_record *records, int count, int64_t boot_ms, int64_t wall_ms,
     journal_done_fn *done, void *arg)
@@ -344,7 +342,7 @@ void journal_record(
     assert(count > 0);
     job->record = calloc((size_t)count, sizeof job->record[0]);
     for (i = 0; i < count; i++) {
-        fill_record(&job->record[i], name, group, &records[i]);
+        convert_record_to_db_row(&job->record[i], name, group, &records[i]);
         job->record[i].id = ++journal->last_id;
         job->record[i].boot_ms = boot_ms;
         job->record[i].wall_ms = wall_ms;
@@ -352,12 +350,12 @@ void journal_record(
     job->kind = JOB_RECORD;
     job->count = count;
     job->seq = records[count - 1].seq;
-    job->recorded = done;
+    job->on_recorded = done;
     job->arg = arg;
-    journal_give(journal, job);
+    submit_job(journal, job);
 }
 
-void journal_history(
+void journal_query_history(
     struct journal *journal, const struct journal_query *query, journal_rows_fn *done, void *arg)
 {
     struct job *job = calloc(1, sizeof *job);
@@ -365,29 +363,29 @@ void journal_history(
 
     job->query = *query;
     for (i = 0; i < QUERY_TEXTS; i++) {
-        const char **text = query_text(&job->query, i);
+        const char **text = get_query_string_field(&job->query, i);
 
-        *text = *text != NULL ? strdup(*text) : NULL;
+        *text = util_strdup_or_null(*text);
     }
     job->kind = JOB_HISTORY;
-    job->answered = done;
+    job->on_rows = done;
     job->arg = arg;
-    journal_give(journal, job);
+    submit_job(journal, job);
 }
 
-enum baton_err journal_recall(
+enum baton_err journal_load_group_state(
     struct journal *journal, const struct site *site, struct group_memory *memory,
     struct baton_error *error)
 {
-    struct recall recall = {site, memory, false};
     struct job *job = calloc(1, sizeof *job);
     enum baton_err err;
 
     job->kind = JOB_RECALL;
-    job->recall = &recall;
-    journal_give(journal, job);
+    job->site = site;
+    job->memory = memory;
+    submit_job(journal, job);
     pthread_mutex_lock(&journal->mutex);
-    while (!recall.done) {
+    while (!job->recalled) {
         pthread_cond_wait(&journal->recalled, &journal->mutex);
     }
     pthread_mutex_unlock(&journal->mutex);
@@ -401,7 +399,7 @@ enum baton_err journal_recall(
 
 /* ---- Observations ---- */
 
-static struct store_observation *next_observation(struct journal *j)
+static struct store_observation *allocate_probe_result_queue_slot(struct journal *j)
 {
     struct batch *b = &j->waiting;
 
@@ -415,33 +413,33 @@ static struct store_observation *next_observation(struct journal *j)
     return &b->row[b->count++];
 }
 
-/* How long batond has run since the journal was made. Observations are as old as that says: the
- * wall clock may be wrong by years for a moment, and would have them all removed. */
-static int64_t count_on(struct journal *j, int64_t boot_ms)
+/* Updates and returns batond's total run time since the journal was created. Probe results expire
+ * by run time, because a wall clock that is briefly wrong by years would remove them all. */
+static int64_t update_daemon_run_time(struct journal *j, int64_t boot_ms)
 {
     j->ran_ms += boot_ms > j->boot_ms ? boot_ms - j->boot_ms : 0;
     j->boot_ms = boot_ms;
     return j->ran_ms;
 }
 
-int64_t journal_errors(const struct journal *j)
+int64_t journal_get_write_error_count(const struct journal *j)
 {
     return j->errors;
 }
 
-bool journal_news(struct journal *j, char *text, size_t size)
+bool journal_pop_warning(struct journal *j, char *text, size_t size)
 {
     bool any;
 
     pthread_mutex_lock(&j->mutex);
-    any = j->news[0] != '\0';
-    journal_copy(text, size, j->news);
-    j->news[0] = '\0';
+    any = j->warning[0] != '\0';
+    copy_optional_text(text, size, j->warning);
+    j->warning[0] = '\0';
     pthread_mutex_unlock(&j->mutex);
     return any;
 }
 
-void journal_observe(
+void journal_queue_probe_result(
     struct journal *journal, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail, int64_t boot_ms,
     int64_t wall_ms)
@@ -450,23 +448,23 @@ void journal_observe(
     int count;
 
     pthread_mutex_lock(&journal->mutex);
-    o = next_observation(journal);
+    o = allocate_probe_result_queue_slot(journal);
     count = journal->waiting.count;
     if (o != NULL) {
         o->id = ++journal->last_id;
         o->wall_ms = wall_ms;
-        o->ran_ms = count_on(journal, boot_ms);
+        o->ran_ms = update_daemon_run_time(journal, boot_ms);
         o->latency_us = latency_us;
         o->outcome = group_outcome_name(outcome);
-        journal_copy(o->group, sizeof o->group, group);
-        journal_copy(o->node, sizeof o->node, node);
-        journal_copy(o->probe, sizeof o->probe, probe);
-        journal_copy(o->detail, sizeof o->detail, detail);
+        copy_optional_text(o->group, sizeof o->group, group);
+        copy_optional_text(o->node, sizeof o->node, node);
+        copy_optional_text(o->probe, sizeof o->probe, probe);
+        copy_optional_text(o->detail, sizeof o->detail, detail);
         if (count == 1) {
-            journal->due_ms = worker_now_ms() + QUIET_MS;
+            journal->due_ms = worker_now_ms() + BATCH_DELAY_MS;
         }
         if (count == 1 || count == WORKER_BATCH) {
-            pthread_cond_signal(&journal->given);
+            pthread_cond_signal(&journal->job_queued);
         }
     }
     pthread_mutex_unlock(&journal->mutex);

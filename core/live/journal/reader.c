@@ -1,56 +1,58 @@
-/* The reader: a thread of its own for questions to the history, with a connection of its own. A
- * search may go through millions of observations, and no record of a move waits for that. */
+/* Runs history queries on a separate thread with its own SQLite connection. A search may scan
+ * millions of observations, and must not delay the records of a move. */
 #include "internal.h"
 
 #include <utlist.h>
 
-#define READS_MAX 128   /* questions that wait; more are refused */
-#define ROWS_MAX  4     /* answers that wait for the loop, of up to some 15 MB each */
-#define HURRY_MS  200   /* at the end no answer takes longer */
-#define LOOK_EACH 10000 /* steps of SQLite's machine between two looks at the time: some 100 us */
+#define READS_MAX   128   /* maximum queued queries; further ones are refused */
+#define RESULTS_MAX 4     /* maximum undelivered results, of up to about 15 MB each */
+#define CLOSING_MS  200   /* query timeout while the journal is closing */
+#define CHECK_STEPS 10000 /* SQLite VM steps between timeout checks; about 100 us */
 
-static int is_late(void *arg)
+static int is_query_timed_out(void *arg)
 {
     struct journal *j = arg;
     int64_t ms = worker_now_ms() - j->read_began_ms;
 
-    return ms >= JOURNAL_READ_MS || (ms >= HURRY_MS && atomic_load(&j->hurry));
+    return ms >= JOURNAL_READ_MS || (ms >= CLOSING_MS && atomic_load(&j->reader_stopping));
 }
 
-static void journal_reader_answer(struct journal *j, struct store **store, struct job *job)
+static void run_history_query(struct journal *j, struct store **store, struct job *job)
 {
     if (job->err == BATON_OK && *store == NULL) {
-        job->err = store_open_read(j->store->file, store, &job->error);
+        job->err = store_open_read_only(j->store->file, store, &job->error);
         if (job->err == BATON_OK) {
-            sqlite3_progress_handler((*store)->db, LOOK_EACH, is_late, j);
+            sqlite3_progress_handler((*store)->db, CHECK_STEPS, is_query_timed_out, j);
         }
     }
     if (job->err == BATON_OK) {
         j->read_began_ms = worker_now_ms();
-        job->err = store_history(*store, &job->query, &job->rows, &job->error);
+        job->err = store_query_history(*store, &job->query, &job->rows, &job->error);
     }
-    worker_hand_back(j, job);
+    worker_complete_job(j, job);
 }
 
-/* The connection is kept only while there is something to read: its pages are memory. So are rows:
- * as long as the loop has not taken those that were read, no more are. */
-static void *reader(void *arg)
+/* Runs queued queries until the journal closes. To save memory, closes the connection when idle,
+ * and pauses while RESULTS_MAX results wait for the event loop. */
+static void *run_reader_thread(void *arg)
 {
     struct journal *j = arg;
     struct store *store = NULL;
 
     pthread_mutex_lock(&j->mutex);
-    while (j->reads != NULL || !atomic_load(&j->hurry)) {
-        bool full = j->n_answers >= ROWS_MAX, hurry = atomic_load(&j->hurry);
+    while (j->reads != NULL || !atomic_load(&j->reader_stopping)) {
+        bool full = j->n_answers >= RESULTS_MAX, reader_stopping = atomic_load(&j->reader_stopping);
         struct job *job = j->reads;
 
-        if (job != NULL && (!full || hurry)) {
+        if (job != NULL && (!full || reader_stopping)) {
             DL_DELETE(j->reads, job);
             j->n_reads--;
-            job->err =
-                full ? baton_fail(&job->error, BATON_REFUSED, "journal: it is closing") : BATON_OK;
+            job->err = full ? baton_fail(
+                                  &job->error, BATON_REFUSED,
+                                  "can't read the history: the journal is closing")
+                            : BATON_OK;
             pthread_mutex_unlock(&j->mutex);
-            journal_reader_answer(j, &store, job);
+            run_history_query(j, &store, job);
             pthread_mutex_lock(&j->mutex);
         } else if (store != NULL) {
             pthread_mutex_unlock(&j->mutex);
@@ -58,7 +60,7 @@ static void *reader(void *arg)
             store = NULL;
             pthread_mutex_lock(&j->mutex);
         } else {
-            pthread_cond_wait(&j->asked, &j->mutex);
+            pthread_cond_wait(&j->read_queued, &j->mutex);
         }
     }
     pthread_mutex_unlock(&j->mutex);
@@ -66,31 +68,31 @@ static void *reader(void *arg)
     return NULL;
 }
 
-enum baton_err reader_start(struct journal *j, struct baton_error *error)
+enum baton_err journal_start_reader_thread(struct journal *j, struct baton_error *error)
 {
-    enum baton_err err = worker_thread(&j->reader, reader, j, error);
+    enum baton_err err = worker_create_thread(&j->reader, run_reader_thread, j, error);
 
-    j->reads_beside = err == BATON_OK;
+    j->reader_running = err == BATON_OK;
     return err;
 }
 
-void reader_stop(struct journal *j)
+void journal_stop_reader_thread(struct journal *j)
 {
     pthread_mutex_lock(&j->mutex);
-    atomic_store(&j->hurry, true);
-    pthread_cond_signal(&j->asked);
+    atomic_store(&j->reader_stopping, true);
+    pthread_cond_signal(&j->read_queued);
     pthread_mutex_unlock(&j->mutex);
     pthread_join(j->reader, NULL);
-    j->reads_beside = false;
+    j->reader_running = false;
 }
 
-void reader_give(struct journal *j, struct job *job)
+void journal_queue_history_query(struct journal *j, struct job *job)
 {
     bool full;
 
-    if (!j->reads_beside) { /* it has ended, and so has the worker */
-        job->err = store_history(j->store, &job->query, &job->rows, &job->error);
-        worker_hand_back(j, job);
+    if (!j->reader_running) { /* the reader and the worker have exited; run the query here */
+        job->err = store_query_history(j->store, &job->query, &job->rows, &job->error);
+        worker_complete_job(j, job);
         return;
     }
     pthread_mutex_lock(&j->mutex);
@@ -98,13 +100,13 @@ void reader_give(struct journal *j, struct job *job)
     if (!full) {
         DL_APPEND(j->reads, job);
         j->n_reads++;
-        pthread_cond_signal(&j->asked);
+        pthread_cond_signal(&j->read_queued);
     }
     pthread_mutex_unlock(&j->mutex);
     if (full) {
         job->err = baton_fail(
             &job->error, BATON_LIMIT,
             "journal: %d history queries are already waiting; try again in a moment", READS_MAX);
-        worker_hand_back(j, job);
+        worker_complete_job(j, job);
     }
 }

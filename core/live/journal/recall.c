@@ -1,5 +1,5 @@
-/* What a group remembers after a restart: its records are taken one after the other, as they came
- * (engine/group/memory.h). */
+/* Restores a group's persistent state after a restart by replaying its journal records in order;
+ * see engine/group/memory.h. */
 #include "base/memory.h"
 #include "engine/group/memory.h"
 #include "live/journal/store.h"
@@ -7,98 +7,104 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A node that the configuration no longer has. */
-#define STRANGER (-100)
+/* Node index for a name in the journal that is no longer in the configuration. */
+#define REMOVED_NODE (-100)
 
-static const char *text_at(sqlite3_stmt *stmt, int column)
+static const char *get_column_text(sqlite3_stmt *stmt, int column)
 {
     const char *text = (const char *)sqlite3_column_text(stmt, column);
 
     return text != NULL ? text : "";
 }
 
-static int node_index(const struct site *site, const char *name)
+static int find_node_index(const struct site *site, const char *name)
 {
     int node = names_find(NODES_OF(site), name);
 
-    return node != GROUP_NOBODY || name[0] == '\0' ? node : STRANGER;
+    return node != GROUP_NOBODY || name[0] == '\0' ? node : REMOVED_NODE;
 }
 
-static int outcome_of_name(const char *name)
+static int parse_outcome(const char *name)
 {
     return strcmp(name, group_outcome_name(GROUP_OK)) == 0     ? GROUP_OK
            : strcmp(name, group_outcome_name(GROUP_FAIL)) == 0 ? GROUP_FAIL
                                                                : GROUP_UNKNOWN;
 }
 
-static int64_t value_at(sqlite3_stmt *stmt, int column)
+static int64_t get_column_number(sqlite3_stmt *stmt, int column)
 {
     return sqlite3_column_type(stmt, column) == SQLITE_NULL ? -1
                                                             : sqlite3_column_int64(stmt, column);
 }
 
-/* False where the row has numbers that were never given. */
-static bool read_record(sqlite3_stmt *stmt, const struct site *site, struct group_record *record)
+/* Converts a row to a record. Returns false if its seq, epoch or move id is out of range. */
+static bool convert_row_to_record(
+    sqlite3_stmt *stmt, const struct site *site, struct group_record *record)
 {
     memset(record, 0, sizeof *record);
     record->seq = sqlite3_column_int64(stmt, 0);
-    if (!group_record_named(text_at(stmt, 1), &record->kind)) {
-        record->kind = GROUP_REC_BLOCKED; /* which says nothing of what is remembered */
+    if (!group_parse_record_kind(get_column_text(stmt, 1), &record->kind)) {
+        record->kind = GROUP_REC_BLOCKED; /* unknown kind: use one that has no effect on replay */
     }
     record->epoch = sqlite3_column_int64(stmt, 2);
     record->move_id = sqlite3_column_int64(stmt, 3);
-    record->move_kind = (int)group_move_named(text_at(stmt, 4));
-    record->node = node_index(site, text_at(stmt, 5));
-    record->outcome = outcome_of_name(text_at(stmt, 7));
-    snprintf(record->name, sizeof record->name, "%s", text_at(stmt, 6));
-    snprintf(record->text, sizeof record->text, "%s", text_at(stmt, 8));
-    record->value[0] = value_at(stmt, 10);
-    record->value[1] = value_at(stmt, 11);
+    record->move_kind = (int)group_parse_move_kind(get_column_text(stmt, 4));
+    record->node = find_node_index(site, get_column_text(stmt, 5));
+    record->outcome = parse_outcome(get_column_text(stmt, 7));
+    snprintf(record->name, sizeof record->name, "%s", get_column_text(stmt, 6));
+    snprintf(record->text, sizeof record->text, "%s", get_column_text(stmt, 8));
+    record->value[0] = get_column_number(stmt, 10);
+    record->value[1] = get_column_number(stmt, 11);
     return record->seq >= 0 && record->seq <= GROUP_NUMBER_MAX && record->epoch >= 0 &&
            record->epoch <= GROUP_NUMBER_MAX && record->move_id >= 0 &&
            record->move_id <= GROUP_NUMBER_MAX;
 }
 
-/* A note or a step of a node that is no more is nobody's. Who had the baton is told by his name. */
-static void recall_take(
+/* Replays a journal record into the group's state, ignoring data of nodes that are no longer
+ * configured. If such a node owns the group, its name is stored in `removed_owner`. */
+static void replay_record(
     struct group_memory *memory, struct group_record *record, const char *node, int64_t wall_ms,
-    char stranger[GROUP_NAME_MAX])
+    char removed_owner[GROUP_NAME_MAX])
 {
-    bool gone = record->node == STRANGER;
+    bool gone = record->node == REMOVED_NODE;
 
     if (record->kind == GROUP_REC_GRANT || record->kind == GROUP_REC_RELEASE) {
         snprintf(
-            stranger, GROUP_NAME_MAX, "%s", gone && record->kind == GROUP_REC_GRANT ? node : "");
+            removed_owner, GROUP_NAME_MAX, "%s",
+            gone && record->kind == GROUP_REC_GRANT ? node : "");
     } else if (gone && record->kind != GROUP_REC_MOVE_BEGIN) {
         record->kind = GROUP_REC_BLOCKED;
     }
     record->node = gone ? GROUP_NOBODY : record->node;
-    group_memory_take(memory, record, wall_ms > 0 ? wall_ms : 1); /* 0 means: never */
+    group_memory_replay_journal_record(
+        memory, record, wall_ms > 0 ? wall_ms : 1); /* 0 would mean "never" */
 }
 
-static enum baton_err take_all(
+static enum baton_err replay_all_records(
     struct store *store, sqlite3_stmt *stmt, const struct site *site, struct group_memory *memory,
-    char stranger[GROUP_NAME_MAX], struct baton_error *error)
+    char removed_owner[GROUP_NAME_MAX], struct baton_error *error)
 {
     struct group_record record;
     int rc;
 
     while ((rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-        if (!read_record(stmt, site, &record)) {
-            return store_damaged(
-                store->file, "its records have numbers that were never assigned", error);
+        if (!convert_row_to_record(stmt, site, &record)) {
+            return store_report_damaged_journal(
+                store->file, "a record has an invalid sequence number, epoch or move id", error);
         }
-        recall_take(memory, &record, text_at(stmt, 5), sqlite3_column_int64(stmt, 9), stranger);
+        replay_record(
+            memory, &record, get_column_text(stmt, 5), sqlite3_column_int64(stmt, 9),
+            removed_owner);
     }
-    return rc == SQLITE_DONE ? BATON_OK : store_fail(store, "read", error);
+    return rc == SQLITE_DONE ? BATON_OK : store_format_sqlite_error(store, "read", error);
 }
 
-static enum baton_err recall_start_record(
+static enum baton_err load_saved_start_commands(
     struct store *store, const char *group, char **text, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err =
-        store_prepare(store, "SELECT text FROM start_record WHERE grp = ?1", &stmt, error);
+    enum baton_err err = store_prepare_sql_statement(
+        store, "SELECT text FROM start_record WHERE grp = ?1", &stmt, error);
     int rc;
 
     if (err != BATON_OK) {
@@ -107,53 +113,52 @@ static enum baton_err recall_start_record(
     sqlite3_bind_text(stmt, 1, group, -1, SQLITE_STATIC);
     rc = sqlite3_step(stmt);
     if (rc == SQLITE_ROW) {
-        memory_set_text(text, text_at(stmt, 0));
+        memory_replace_string(text, get_column_text(stmt, 0));
     } else if (rc != SQLITE_DONE) {
-        err = store_fail(store, "read", error);
+        err = store_format_sqlite_error(store, "read", error);
     }
     sqlite3_finalize(stmt);
     return err;
 }
 
-enum baton_err journal_read_start_record(
+enum baton_err journal_read_start_commands(
     const char *file, const char *group, char **text, struct baton_error *error)
 {
     struct store *store = NULL;
-    enum baton_err err = store_open_read(file, &store, error);
+    enum baton_err err = store_open_read_only(file, &store, error);
 
     if (err == BATON_OK) {
-        err = recall_start_record(store, group, text, error);
+        err = load_saved_start_commands(store, group, text, error);
     }
     store_close(store);
     return err;
 }
 
-enum baton_err store_recall(
+enum baton_err store_load_group_state(
     struct store *store, const struct site *site, struct group_memory *memory,
     struct baton_error *error)
 {
-    const char *sql = "SELECT seq, kind, epoch, plan, plan_kind, node, name, outcome, text,"
+    const char *sql = "SELECT seq, kind, epoch, move_id, move_kind, node, name, outcome, text,"
                       " wall_ms, value1, value2 FROM record WHERE grp = ?1 ORDER BY seq";
-    char stranger[GROUP_NAME_MAX] = "";
+    char removed_owner[GROUP_NAME_MAX] = "";
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err = store_prepare(store, sql, &stmt, error);
+    enum baton_err err = store_prepare_sql_statement(store, sql, &stmt, error);
 
-    group_memory_init(memory);
+    group_memory_init_empty(memory);
     if (err == BATON_OK) {
         sqlite3_bind_text(stmt, 1, site->group, -1, SQLITE_STATIC);
-        err = take_all(store, stmt, site, memory, stranger, error);
+        err = replay_all_records(store, stmt, site, memory, removed_owner, error);
     }
     sqlite3_finalize(stmt);
     if (err == BATON_OK) {
-        err = recall_start_record(store, site->group, &memory->start_record, error);
+        err = load_saved_start_commands(store, site->group, &memory->start_record, error);
     }
-    if (err == BATON_OK && stranger[0] != '\0') {
+    if (err == BATON_OK && removed_owner[0] != '\0') {
         err = baton_fail(
             error, BATON_INVALID,
-            "journal %s: group %s: by the record %s owns the group with epoch %lld, but the "
-            "configuration has no such node: put it back, or make sure that it doesn't serve and "
-            "accept that the record is set aside",
-            store->file, site->group, stranger, (long long)memory->epoch);
+            "journal %s: group %s: the recorded active node %s (epoch %lld) is no longer in the "
+            "configuration; add the node back unless it was removed on purpose",
+            store->file, site->group, removed_owner, (long long)memory->epoch);
     }
     return err;
 }

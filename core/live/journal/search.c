@@ -1,5 +1,5 @@
-/* Words looked for in a row: a function of SQL, as SQLite's own LIKE knows the case of ASCII only
- * and takes % and _ for more than they are. */
+/* Implements the SQL function found(), a case-insensitive substring search. SQLite's LIKE is not
+ * used because it folds only ASCII letters and treats % and _ as wildcards. */
 #include "live/journal/store.h"
 
 #include <locale.h>
@@ -7,16 +7,16 @@
 #include <string.h>
 #include <wctype.h>
 
-#define FIELD_MAX (2 * GROUP_TEXT_MAX) /* a letter may be longer in the other case */
+#define FIELD_MAX (2 * GROUP_TEXT_MAX) /* a lower-case letter may need more UTF-8 bytes */
 
 struct search {
-    locale_t locale; /* (locale_t)0: ASCII only */
+    locale_t locale; /* locale for case folding; (locale_t)0: fold ASCII only */
     size_t len;
-    char words[];
+    char needle[];
 };
 
-/* How many bytes the character at `text` has, 1 where it isn't UTF-8. */
-static size_t decode(const char *text, wint_t *c)
+/* Decodes the UTF-8 character at `text` into `c`. Returns its length, or 1 if it is invalid. */
+static size_t decode_utf8(const char *text, wint_t *c)
 {
     unsigned char lead = (unsigned char)text[0];
     size_t len = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : lead >= 0xC0 ? 2 : 1, i;
@@ -24,14 +24,14 @@ static size_t decode(const char *text, wint_t *c)
     *c = len == 1 ? lead : lead & (0x7FU >> len);
     for (i = 1; i < len; i++) {
         if (((unsigned char)text[i] & 0xC0) != 0x80) {
-            return 1; /* the zero at the end, too */
+            return 1; /* also stops at the terminating NUL */
         }
         *c = *c << 6 | ((unsigned char)text[i] & 0x3F);
     }
     return len;
 }
 
-static size_t encode(wint_t c, char *out)
+static size_t encode_utf8(wint_t c, char *out)
 {
     static const unsigned char lead[] = {0, 0, 0xC0, 0xE0, 0xF0};
     size_t len = c < 0x80 ? 1 : c < 0x800 ? 2 : c < 0x10000 ? 3 : 4, i;
@@ -44,8 +44,8 @@ static size_t encode(wint_t c, char *out)
     return len;
 }
 
-/* In small letters; cut where `size` is too small. Returns the length; no zero behind it. */
-static size_t fold(locale_t locale, const char *text, char *out, size_t size)
+/* Copies `text` in lower case to `out`, truncated to fit and without a NUL. Returns the length. */
+static size_t fold_case(locale_t locale, const char *text, char *out, size_t size)
 {
     size_t used = 0;
 
@@ -58,19 +58,19 @@ static size_t fold(locale_t locale, const char *text, char *out, size_t size)
             text++;
             continue;
         }
-        len = decode(text, &c);
+        len = decode_utf8(text, &c);
         if (len == 1) {
             out[used++] = *text;
         } else {
-            used += encode(towlower_l(c, locale), out + used);
+            used += encode_utf8(towlower_l(c, locale), out + used);
         }
         text += len;
     }
     return used;
 }
 
-/* found(FIELD, …): are the words in one of them? */
-static void found(sqlite3_context *context, int n, sqlite3_value **field)
+/* Implements found(FIELD, …) in SQL: returns 1 if any field contains the search string. */
+static void sql_any_field_contains_text(sqlite3_context *context, int n, sqlite3_value **field)
 {
     const struct search *search = sqlite3_user_data(context);
     char text[FIELD_MAX];
@@ -80,8 +80,8 @@ static void found(sqlite3_context *context, int n, sqlite3_value **field)
         const char *value = (const char *)sqlite3_value_text(field[i]);
 
         if (value != NULL && memmem(
-                                 text, fold(search->locale, value, text, sizeof text),
-                                 search->words, search->len) != NULL) {
+                                 text, fold_case(search->locale, value, text, sizeof text),
+                                 search->needle, search->len) != NULL) {
             sqlite3_result_int(context, 1);
             return;
         }
@@ -99,18 +99,19 @@ static void search_free(void *arg)
     free(search);
 }
 
-enum baton_err store_search(struct store *store, const char *words, struct baton_error *error)
+enum baton_err store_register_sql_search(
+    struct store *store, const char *needle, struct baton_error *error)
 {
-    size_t size = 2 * strlen(words) + 4;
+    size_t size = 2 * strlen(needle) + 4;
     struct search *search = malloc(sizeof *search + size);
 
     search->locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-    search->len = fold(search->locale, words, search->words, size);
-    /* It frees `search`, also where it fails. */
+    search->len = fold_case(search->locale, needle, search->needle, size);
+    /* SQLite frees `search`, even if this call fails. */
     if (sqlite3_create_function_v2(
-            store->db, "found", -1, SQLITE_UTF8 | SQLITE_DIRECTONLY, search, found, NULL, NULL,
-            search_free) != SQLITE_OK) {
-        return store_fail(store, "search", error);
+            store->db, "found", -1, SQLITE_UTF8 | SQLITE_DIRECTONLY, search,
+            sql_any_field_contains_text, NULL, NULL, search_free) != SQLITE_OK) {
+        return store_format_sqlite_error(store, "search", error);
     }
     return BATON_OK;
 }

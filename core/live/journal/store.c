@@ -1,4 +1,4 @@
-/* The database file: opened, made, checked; errors in words. */
+/* Opens, creates and checks the journal's database file, and turns SQLite errors into messages. */
 #include "live/journal/store.h"
 
 #include <assert.h>
@@ -13,41 +13,43 @@
 #include <time.h>
 #include <unistd.h>
 
-#define BUSY_MS 2000    /* somebody else has it locked: an administrator's sqlite3, a backup */
-#define ROW_MAX 1048576 /* bytes; a row that claims to have more is damaged */
+#define BUSY_MS 2000    /* time to wait for another program's lock, such as a backup's */
+#define ROW_MAX 1048576 /* maximum row size in bytes; a larger row is damaged */
 
 static const char schema[] =
     "CREATE TABLE record("
     " id INTEGER PRIMARY KEY, wall_ms INTEGER NOT NULL, boot_ms INTEGER NOT NULL,"
     " grp TEXT NOT NULL, seq INTEGER NOT NULL, kind TEXT NOT NULL, epoch INTEGER NOT NULL,"
-    " plan INTEGER, plan_kind TEXT, node TEXT, step INTEGER, attempt INTEGER, name TEXT,"
+    " move_id INTEGER, move_kind TEXT, node TEXT, step INTEGER, attempt INTEGER, name TEXT,"
     " from_ TEXT, to_ TEXT, row INTEGER, outcome TEXT, text TEXT, value1 INTEGER, value2 INTEGER,"
     " UNIQUE(grp, seq));"
     "CREATE INDEX record_kind ON record(grp, kind, seq);"
-    "CREATE INDEX record_plan ON record(grp, kind, plan);"
+    "CREATE INDEX record_move ON record(grp, kind, move_id);"
     "CREATE TABLE start_record(grp TEXT PRIMARY KEY, text TEXT NOT NULL);"
-    /* Here boot_ms is ran_ms of struct store_observation. */
+    /* The probe result table's column boot_ms holds batond's total run time, not the uptime. */
     "CREATE TABLE observation("
     " id INTEGER PRIMARY KEY, wall_ms INTEGER NOT NULL, boot_ms INTEGER NOT NULL,"
     " grp TEXT NOT NULL, node TEXT, name TEXT NOT NULL, outcome TEXT NOT NULL,"
     " latency_us INTEGER NOT NULL, text TEXT);"
     "CREATE INDEX observation_time ON observation(wall_ms);"
-    "CREATE INDEX observation_shelf ON observation(" STORE_SHELF("grp") ", wall_ms);";
+    "CREATE INDEX observation_bucket ON observation(" STORE_BUCKET("grp") ", wall_ms);";
 
 /* ---- Errors ---- */
 
-enum baton_err store_damaged(const char *file, const char *why, struct baton_error *error)
+enum baton_err store_report_damaged_journal(
+    const char *file, const char *why, struct baton_error *error)
 {
     return baton_fail(
         error, BATON_IO,
-        "journal %s is damaged: %s; it is left as it is. Keep a copy of it with its -wal file, "
-        "then restore a backup, or save what can be read with `sqlite3 %s .recover`; without it "
-        "Baton doesn't know who held the baton: move it away only when you have seen that at "
-        "most one node serves",
+        "journal %s is damaged: %s; the file was not changed. Keep a copy of it and its -wal file, "
+        "then restore a backup, or salvage the data with `sqlite3 %s .recover`. Without the "
+        "journal Baton doesn't know which node is active: move it away only after checking that at "
+        "most one node runs the service",
         file, why, file);
 }
 
-enum baton_err store_fail(const struct store *store, const char *what, struct baton_error *error)
+enum baton_err store_format_sqlite_error(
+    const struct store *store, const char *what, struct baton_error *error)
 {
     const char *file = store->file;
     int rc = sqlite3_errcode(store->db) & 0xff;
@@ -55,7 +57,7 @@ enum baton_err store_fail(const struct store *store, const char *what, struct ba
     const char *why = sqlite3_errmsg(store->db);
 
     if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB || rc == SQLITE_TOOBIG) {
-        return store_damaged(file, why, error);
+        return store_report_damaged_journal(file, why, error);
     }
     if (rc == SQLITE_FULL || (rc == SQLITE_IOERR && (os == ENOSPC || os == EDQUOT))) {
         return baton_fail(
@@ -67,8 +69,8 @@ enum baton_err store_fail(const struct store *store, const char *what, struct ba
     if (rc == SQLITE_INTERRUPT) {
         return baton_fail(
             error, BATON_TIMEOUT,
-            "the history is too long to search: timed out after %d s; name a time, a group, or a "
-            "node and its probe",
+            "the history is too long to search: timed out after %d s; narrow the query by time, "
+            "group, or node and probe",
             JOURNAL_READ_MS / 1000);
     }
     if (rc == SQLITE_BUSY || rc == SQLITE_LOCKED) {
@@ -90,32 +92,32 @@ enum baton_err store_fail(const struct store *store, const char *what, struct ba
         file, what, why, os != 0 ? ": " : "", os != 0 ? strerror(os) : "");
 }
 
-enum baton_err store_prepare(
+enum baton_err store_prepare_sql_statement(
     struct store *store, const char *sql, sqlite3_stmt **out, struct baton_error *error)
 {
     if (sqlite3_prepare_v2(store->db, sql, -1, out, NULL) != SQLITE_OK) {
-        return store_fail(store, "read", error);
+        return store_format_sqlite_error(store, "read", error);
     }
     return BATON_OK;
 }
 
-enum baton_err store_run(
+enum baton_err store_exec_sql(
     struct store *store, const char *sql, const char *what, struct baton_error *error)
 {
     if (sqlite3_exec(store->db, sql, NULL, NULL, NULL) != SQLITE_OK) {
-        return store_fail(store, what, error);
+        return store_format_sqlite_error(store, what, error);
     }
     return BATON_OK;
 }
 
-static enum baton_err read_int(
+static enum baton_err query_integer(
     struct store *store, const char *sql, int64_t *value, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err = store_prepare(store, sql, &stmt, error);
+    enum baton_err err = store_prepare_sql_statement(store, sql, &stmt, error);
 
     if (err == BATON_OK && sqlite3_step(stmt) != SQLITE_ROW) {
-        err = store_fail(store, "read", error);
+        err = store_format_sqlite_error(store, "read", error);
     }
     if (err == BATON_OK) {
         *value = sqlite3_column_int64(stmt, 0);
@@ -126,17 +128,17 @@ static enum baton_err read_int(
 
 /* ---- Open and close ---- */
 
-static enum baton_err connect_to(
+static enum baton_err open_sqlite_connection(
     const char *file, int flags, struct store **out, struct baton_error *error)
 {
     struct store *store = calloc(1, sizeof *store);
     enum baton_err err;
 
     store->file = strdup(file);
-    /* Each connection is one thread's at a time. */
+    /* No mutex is needed: only one thread at a time uses a connection. */
     if (sqlite3_open_v2(file, &store->db, flags | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL) !=
         SQLITE_OK) {
-        err = store_fail(store, "open", error);
+        err = store_format_sqlite_error(store, "open", error);
         assert(err != BATON_OK);
         store_close(store);
         return err;
@@ -157,35 +159,38 @@ void store_close(struct store *store)
     sqlite3_finalize(store->same_record);
     sqlite3_finalize(store->insert_observation);
     sqlite3_close(store->db);
-    owner_leave(&store->owner);
+    owner_end_impersonation(&store->owner);
     free(store->file);
     free(store);
 }
 
-static enum baton_err check_pages(struct store *store, struct baton_error *error)
+static enum baton_err check_integrity(struct store *store, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err = store_prepare(store, "PRAGMA quick_check('record')", &stmt, error);
+    enum baton_err err =
+        store_prepare_sql_statement(store, "PRAGMA quick_check('record')", &stmt, error);
 
     if (err == BATON_OK) {
         if (sqlite3_step(stmt) != SQLITE_ROW) {
-            err = store_fail(store, "read", error);
+            err = store_format_sqlite_error(store, "read", error);
         } else if (strcmp((const char *)sqlite3_column_text(stmt, 0), "ok") != 0) {
-            err = store_damaged(store->file, (const char *)sqlite3_column_text(stmt, 0), error);
+            err = store_report_damaged_journal(
+                store->file, (const char *)sqlite3_column_text(stmt, 0), error);
         }
     }
     sqlite3_finalize(stmt);
     return err;
 }
 
-/* Is it ours, and can we read it? Reads only. */
-static enum baton_err check_file(struct store *store, bool thorough, struct baton_error *error)
+/* Checks the application ID, the schema version and, if `thorough`, integrity. Writes nothing. */
+static enum baton_err check_journal_format(
+    struct store *store, bool thorough, struct baton_error *error)
 {
     int64_t application = 0, version = 0;
-    enum baton_err err = read_int(store, "PRAGMA application_id", &application, error);
+    enum baton_err err = query_integer(store, "PRAGMA application_id", &application, error);
 
     if (err == BATON_OK) {
-        err = read_int(store, "PRAGMA user_version", &version, error);
+        err = query_integer(store, "PRAGMA user_version", &version, error);
     }
     if (err != BATON_OK) {
         return err;
@@ -193,16 +198,18 @@ static enum baton_err check_file(struct store *store, bool thorough, struct bato
     if (application != STORE_APPLICATION) {
         return baton_fail(
             error, BATON_INVALID,
-            "%s is a database, but not a Baton journal: name another state directory", store->file);
+            "%s is a database, but not a Baton journal: configure another state directory",
+            store->file);
     }
     if (version != STORE_VERSION) {
         return baton_fail(
             error, BATON_REFUSED,
-            "journal %s has version %lld, and this Baton reads only version %d: use the Baton that "
-            "wrote it, or move it away after checking that at most one node serves",
+            "journal %s has version %lld, and this Baton reads only version %d: use the Baton "
+            "release that wrote it, or move it away after checking that at most one node runs the "
+            "service",
             store->file, (long long)version, STORE_VERSION);
     }
-    return thorough ? check_pages(store, error) : BATON_OK;
+    return thorough ? check_integrity(store, error) : BATON_OK;
 }
 
 static enum baton_err sync_path(
@@ -215,11 +222,11 @@ static enum baton_err sync_path(
     }
     return failed == 0 ? BATON_OK
                        : baton_fail(
-                             error, BATON_IO, "journal %s: can't make %s durable: %s", file, what,
+                             error, BATON_IO, "journal %s: can't sync %s to disk: %s", file, what,
                              strerror(failed));
 }
 
-static enum baton_err sync_directory_of(const char *file, struct baton_error *error)
+static enum baton_err sync_parent_directory(const char *file, struct baton_error *error)
 {
     char path[PATH_MAX];
 
@@ -227,20 +234,20 @@ static enum baton_err sync_directory_of(const char *file, struct baton_error *er
     return sync_path(dirname(path), file, "its directory", error);
 }
 
-static void remove_files(const char *file)
+static void remove_database_files(const char *file)
 {
-    static const char *const tails[] = {"", "-journal", "-wal", "-shm"};
+    static const char *const suffixes[] = {"", "-journal", "-wal", "-shm"};
     char path[PATH_MAX];
     size_t i;
 
-    for (i = 0; i < sizeof tails / sizeof tails[0]; i++) {
-        snprintf(path, sizeof path, "%s%s", file, tails[i]);
+    for (i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
+        snprintf(path, sizeof path, "%s%s", file, suffixes[i]);
         unlink(path);
     }
 }
 
-/* Is another file under the name, or none? */
-static bool has_moved(struct store *store)
+/* Returns true if the open database file has been deleted, renamed or replaced. */
+static bool has_database_moved(struct store *store)
 {
     int moved = 0;
 
@@ -248,8 +255,8 @@ static bool has_moved(struct store *store)
     return moved != 0;
 }
 
-/* Somebody put a file where the journal of `store` was: keep it, with its log where it has one. */
-static void set_aside(struct store *store)
+/* Renames a file that has replaced the open journal to FILE.found-TIME, with its -wal file. */
+static void rename_unexpected_journal_file(struct store *store)
 {
     char log[PATH_MAX], memory[PATH_MAX], kept[PATH_MAX + 32], kept_log[PATH_MAX + 40];
     struct stat st;
@@ -258,7 +265,7 @@ static void set_aside(struct store *store)
     snprintf(memory, sizeof memory, "%s-shm", store->file);
     snprintf(kept, sizeof kept, "%s.found-%lld", store->file, (long long)time(NULL));
     snprintf(kept_log, sizeof kept_log, "%s-wal", kept);
-    if (has_moved(store) && rename(store->file, kept) == 0 && stat(log, &st) == 0 &&
+    if (has_database_moved(store) && rename(store->file, kept) == 0 && stat(log, &st) == 0 &&
         st.st_size > 0) {
         rename(log, kept_log);
     }
@@ -266,18 +273,20 @@ static void set_aside(struct store *store)
     unlink(memory);
 }
 
-static enum baton_err copy_all(struct store *from, struct store *to, struct baton_error *error)
+static enum baton_err copy_database(struct store *from, struct store *to, struct baton_error *error)
 {
     sqlite3_backup *copy = sqlite3_backup_init(to->db, "main", from->db, "main");
 
     sqlite3_backup_step(copy, -1);
-    return sqlite3_backup_finish(copy) == SQLITE_OK ? BATON_OK : store_fail(to, "copy", error);
+    return sqlite3_backup_finish(copy) == SQLITE_OK ? BATON_OK
+                                                    : store_format_sqlite_error(to, "copy", error);
 }
 
-/* Made under another name and put in place when it is whole and in WAL mode already: an
- * empty or half-made file under the journal's name is damage, never a new journal, and
- * whoever reads it never meets a rollback journal. With all that `from` has; NULL: empty. */
-static enum baton_err make_file(const char *file, struct store *from, struct baton_error *error)
+/* Creates the journal as a copy of `from`, or empty if `from` is NULL. The file gets its final name
+ * only when it is complete and in WAL mode. So an empty or partial file under that name always
+ * means damage, and readers never encounter a rollback journal. */
+static enum baton_err create_journal_file(
+    const char *file, struct store *from, struct baton_error *error)
 {
     char temporary[PATH_MAX], sql[sizeof schema + 256];
     struct store *store = NULL;
@@ -285,45 +294,48 @@ static enum baton_err make_file(const char *file, struct store *from, struct bat
     int fd;
 
     snprintf(temporary, sizeof temporary, "%s.new", file);
-    remove_files(temporary);
-    fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600); /* the log inherits it */
+    remove_database_files(temporary);
+    /* SQLite's -wal file inherits this file's mode. */
+    fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
         return baton_fail(
-            error, BATON_IO, "journal %s: can't be made: %s; check its directory", file,
+            error, BATON_IO, "can't create journal %s: %s; check its directory", file,
             strerror(errno));
     }
     close(fd);
-    err = connect_to(temporary, SQLITE_OPEN_READWRITE, &store, error);
+    err = open_sqlite_connection(temporary, SQLITE_OPEN_READWRITE, &store, error);
     if (err == BATON_OK) {
         snprintf(
             sql, sizeof sql,
             "PRAGMA synchronous = OFF; BEGIN; %s PRAGMA application_id = %d;"
             " PRAGMA user_version = %d; COMMIT",
             schema, STORE_APPLICATION, STORE_VERSION);
-        err = from == NULL ? store_run(store, sql, "make it", error) : copy_all(from, store, error);
+        err = from == NULL ? store_exec_sql(store, sql, "create the database", error)
+                           : copy_database(from, store, error);
     }
     if (err == BATON_OK) {
-        err = store_run(store, "PRAGMA journal_mode = WAL", "make it", error);
+        err = store_exec_sql(store, "PRAGMA journal_mode = WAL", "create the database", error);
     }
     store_close(store);
-    if (err == BATON_OK) { /* once, instead of SQLite's eight times */
-        err = sync_path(temporary, file, "it", error);
+    if (err == BATON_OK) { /* one fsync here replaces the eight that SQLite would do */
+        err = sync_path(temporary, file, "the new file", error);
     }
     if (err == BATON_OK && from != NULL) {
-        set_aside(from);
+        rename_unexpected_journal_file(from);
     }
     if (err == BATON_OK && rename(temporary, file) != 0) {
         err = baton_fail(
-            error, BATON_IO, "journal %s: can't put it in place: %s", file, strerror(errno));
+            error, BATON_IO, "journal %s: can't rename the new file into place: %s", file,
+            strerror(errno));
     }
     if (err != BATON_OK) {
-        remove_files(temporary);
+        remove_database_files(temporary);
         return err;
     }
-    return sync_directory_of(file, error);
+    return sync_parent_directory(file, error);
 }
 
-static enum baton_err look_at_file(const char *file, bool *exists, struct baton_error *error)
+static enum baton_err check_journal_file(const char *file, bool *exists, struct baton_error *error)
 {
     char wal[PATH_MAX];
     struct stat st;
@@ -337,11 +349,12 @@ static enum baton_err look_at_file(const char *file, bool *exists, struct baton_
             error, BATON_INVALID, "journal %s is not a regular file: move it away", file);
     }
     if (*exists && st.st_size == 0) {
-        return store_damaged(file, "it is empty", error);
+        return store_report_damaged_journal(file, "the file is empty", error);
     }
     snprintf(wal, sizeof wal, "%s-wal", file);
     if (!*exists && stat(wal, &st) == 0) {
-        return store_damaged(file, "it is gone, but its -wal file is there", error);
+        return store_report_damaged_journal(
+            file, "the SQLite file is missing, but its -wal file exists", error);
     }
     return BATON_OK;
 }
@@ -354,24 +367,24 @@ enum baton_err store_open(const char *file, struct store **out, struct baton_err
         "PRAGMA temp_store = MEMORY; PRAGMA secure_delete = OFF; PRAGMA trusted_schema = OFF";
     struct store *store = NULL;
     bool exists;
-    enum baton_err err = look_at_file(file, &exists, error);
+    enum baton_err err = check_journal_file(file, &exists, error);
 
     if (err == BATON_OK && !exists) {
-        err = make_file(file, NULL, error);
+        err = create_journal_file(file, NULL, error);
     }
     if (err == BATON_OK) {
-        err = connect_to(file, SQLITE_OPEN_READWRITE, &store, error);
+        err = open_sqlite_connection(file, SQLITE_OPEN_READWRITE, &store, error);
     }
-    if (err == BATON_OK) { /* what is refused must stay untouched, so no checkpoint then */
+    if (err == BATON_OK) { /* a refused file must stay unchanged, so don't checkpoint on close */
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-        err = check_file(store, true, error);
+        err = check_journal_format(store, true, error);
     }
     if (err == BATON_OK) {
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, NULL);
-        err = store_run(store, set_up, "open", error);
+        err = store_exec_sql(store, set_up, "open", error);
     }
     if (err == BATON_OK) {
-        err = store_prepare_writes(store, error);
+        err = store_prepare_write_statements(store, error);
     }
     if (err != BATON_OK) {
         store_close(store);
@@ -381,8 +394,8 @@ enum baton_err store_open(const char *file, struct store **out, struct baton_err
     return BATON_OK;
 }
 
-/* The reader has the name of `store` meanwhile. */
-static void take_over(struct store *store, struct store *other)
+/* Swaps two SQLite connections. `file` stays, because the reader thread may be using it. */
+static void swap_sqlite_connections(struct store *store, struct store *other)
 {
     struct store old = *store;
 
@@ -397,7 +410,8 @@ static void take_over(struct store *store, struct store *other)
     other->insert_observation = old.insert_observation;
 }
 
-enum baton_err store_restore(struct store *store, bool *restored, struct baton_error *error)
+enum baton_err store_recreate_deleted_database(
+    struct store *store, bool *restored, struct baton_error *error)
 {
     char log[PATH_MAX];
     struct store *other = NULL;
@@ -405,44 +419,46 @@ enum baton_err store_restore(struct store *store, bool *restored, struct baton_e
 
     *restored = false;
     snprintf(log, sizeof log, "%s-wal", store->file);
-    if (!has_moved(store) && access(log, F_OK) == 0) {
+    if (!has_database_moved(store) && access(log, F_OK) == 0) {
         return BATON_OK;
     }
-    /* Its log is empty then, and can't be taken for that of another file. */
+    /* Empty the old WAL, so that it can't be mistaken for the WAL of the new file. */
     sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
-    err = make_file(store->file, store, error);
+    err = create_journal_file(store->file, store, error);
     if (err == BATON_OK) {
         err = store_open(store->file, &other, error);
     }
     if (err == BATON_OK) {
-        take_over(store, other);
+        swap_sqlite_connections(store, other);
         store_close(other);
         *restored = true;
     }
     return err;
 }
 
-void store_settle(struct store *store)
+void store_checkpoint_wal(struct store *store)
 {
     sqlite3_wal_checkpoint_v2(store->db, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
 }
 
-/* SQLite would block on a FIFO in the place of its rollback journal. */
+/* Checks that the journal is readable, and that SQLite won't block on a FIFO named FILE-journal. */
 static enum baton_err check_readable(const char *file, struct baton_error *error)
 {
     char rollback[PATH_MAX];
     struct stat st;
     bool exists;
-    enum baton_err err = look_at_file(file, &exists, error);
+    enum baton_err err = check_journal_file(file, &exists, error);
 
     if (err == BATON_OK && !exists) {
         return baton_fail(
-            error, BATON_NOT_FOUND, "journal %s: there is none; name the state directory", file);
+            error, BATON_NOT_FOUND,
+            "journal %s does not exist; specify the correct state directory", file);
     }
     if (err == BATON_OK && faccessat(AT_FDCWD, file, R_OK, AT_EACCESS) != 0) {
         return baton_fail(
             error, BATON_IO, "journal %s: %s%s", file, strerror(errno),
-            getuid() != geteuid() ? ". Root reads it as the user who owns its folder" : "");
+            getuid() != geteuid() ? ". Root reads the journal as the user who owns its directory"
+                                  : "");
     }
     snprintf(rollback, sizeof rollback, "%s-journal", file);
     if (err == BATON_OK && stat(rollback, &st) == 0 && !S_ISREG(st.st_mode)) {
@@ -451,25 +467,25 @@ static enum baton_err check_readable(const char *file, struct baton_error *error
     return err;
 }
 
-/* SQLite opens and makes files beside the journal at any time, so root stays the folder's owner
- * until store_close. */
-enum baton_err store_open_read(const char *file, struct store **out, struct baton_error *error)
+/* SQLite may open or create files next to the journal at any time, so root keeps the identity of
+ * the directory's owner until store_close. */
+enum baton_err store_open_read_only(const char *file, struct store **out, struct baton_error *error)
 {
     struct store *store = NULL;
     struct owner_saved owner;
-    enum baton_err err = owner_enter(file, TRUST_NO_USER, &owner)
+    enum baton_err err = owner_impersonate_path_owner(file, TRUST_NO_USER, &owner)
                              ? check_readable(file, error)
                              : baton_fail(error, BATON_IO, "journal %s: %s", file, strerror(errno));
 
     if (err == BATON_OK) {
-        err = connect_to(file, SQLITE_OPEN_READONLY, &store, error);
+        err = open_sqlite_connection(file, SQLITE_OPEN_READONLY, &store, error);
     }
     if (err != BATON_OK) {
-        owner_leave(&owner);
+        owner_end_impersonation(&owner);
         return err;
     }
     store->owner = owner;
-    err = check_file(store, false, error);
+    err = check_journal_format(store, false, error);
     if (err != BATON_OK) {
         store_close(store);
         return err;
@@ -478,18 +494,19 @@ enum baton_err store_open_read(const char *file, struct store **out, struct bato
     return BATON_OK;
 }
 
-enum baton_err store_last_id(struct store *store, int64_t *id, struct baton_error *error)
+enum baton_err store_read_last_id(struct store *store, int64_t *id, struct baton_error *error)
 {
-    return read_int(
+    return query_integer(
         store,
         "SELECT max(coalesce((SELECT max(id) FROM record), 0),"
         " coalesce((SELECT max(id) FROM observation), 0))",
         id, error);
 }
 
-enum baton_err store_last_ran(struct store *store, int64_t *ran_ms, struct baton_error *error)
+enum baton_err store_read_daemon_run_time(
+    struct store *store, int64_t *ran_ms, struct baton_error *error)
 {
-    return read_int(
+    return query_integer(
         store, "SELECT coalesce((SELECT boot_ms FROM observation ORDER BY id DESC LIMIT 1), 0)",
         ran_ms, error);
 }

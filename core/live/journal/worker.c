@@ -1,4 +1,4 @@
-/* The worker: one thread, and all that is done with the store while it runs. */
+/* The journal's worker thread, which runs all jobs, writes probe results and deletes old ones. */
 #include "internal.h"
 #include "live/journal/directory.h"
 
@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,29 +13,26 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define RETRY_MS    5000   /* a batch that failed is written again */
-#define PRUNE_MS    60000  /* between two looks for old observations */
-#define PRUNE_SLICE 200    /* rows; a record waits no longer than for one slice */
-#define TELL_MS     600000 /* between two words about observations that can't be written */
+#define RETRY_MS    5000   /* delay before a failed write of probe results is retried */
+#define PRUNE_MS    60000  /* interval between deletions of old probe results */
+#define PRUNE_SLICE 200    /* rows deleted at a time; bounds the delay of a record */
+#define WARN_MS     600000 /* interval between warnings about unwritten probe results */
 #define STACK_SIZE  (256 * 1024)
 
 int64_t worker_now_ms(void)
 {
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return util_read_clock_us(CLOCK_MONOTONIC) / 1000;
 }
 
-static void journal_worker_say(struct journal *j, const char *text)
+static void set_journal_warning(struct journal *j, const char *text)
 {
     pthread_mutex_lock(&j->mutex);
-    snprintf(j->news, sizeof j->news, "%s", text);
+    snprintf(j->warning, sizeof j->warning, "%s", text);
     pthread_mutex_unlock(&j->mutex);
 }
 
-/* With the directory goes the lock, and another controller could take a new one. */
-static enum baton_err keep_lock(struct journal *j, struct baton_error *error)
+/* Locks the state directory again if the lock file was deleted, to keep other controllers out. */
+static enum baton_err restore_directory_lock(struct journal *j, struct baton_error *error)
 {
     char file[PATH_MAX];
     struct stat st;
@@ -55,40 +51,40 @@ static enum baton_err keep_lock(struct journal *j, struct baton_error *error)
     return err;
 }
 
-enum baton_err worker_restore(struct journal *j, struct baton_error *error)
+enum baton_err worker_recreate_deleted_files(struct journal *j, struct baton_error *error)
 {
-    struct baton_error said;
+    struct baton_error notice;
     bool restored = false;
-    enum baton_err err = keep_lock(j, error);
+    enum baton_err err = restore_directory_lock(j, error);
 
     if (err == BATON_OK) {
-        err = store_restore(j->store, &restored, error);
+        err = store_recreate_deleted_database(j->store, &restored, error);
     }
     if (restored) {
         baton_fail(
-            &said, BATON_IO,
-            "journal %s was deleted or replaced while batond runs: batond wrote a new one with all "
-            "its records; any file that replaced it is kept beside it (.found)",
+            &notice, BATON_IO,
+            "journal %s was deleted or replaced while batond was running: batond wrote a new one "
+            "with all its records; any file that replaced it is kept beside it (.found)",
             j->store->file);
-        journal_worker_say(j, said.text);
+        set_journal_warning(j, notice.text);
     }
     return err;
 }
 
-static void write_batch(struct journal *j)
+static void write_probe_result_batch(struct journal *j)
 {
     struct baton_error error = {0};
-    enum baton_err err = worker_restore(j, &error);
+    enum baton_err err = worker_recreate_deleted_files(j, &error);
 
     if (err == BATON_OK) {
-        err = store_write_observations(j->store, j->writing.row, j->writing.count, &error);
+        err = store_write_probe_results(j->store, j->writing.row, j->writing.count, &error);
     }
     if (err != BATON_OK) {
         j->retry_ms = worker_now_ms() + RETRY_MS;
         j->errors++;
-        if (j->reported_ms == 0 || worker_now_ms() - j->reported_ms >= TELL_MS) {
+        if (j->reported_ms == 0 || worker_now_ms() - j->reported_ms >= WARN_MS) {
             j->reported_ms = worker_now_ms();
-            journal_worker_say(j, error.text);
+            set_journal_warning(j, error.text);
         }
         return;
     }
@@ -98,13 +94,13 @@ static void write_batch(struct journal *j)
     j->pruning = j->pruning || worker_now_ms() - j->pruned_ms >= PRUNE_MS;
 }
 
-void worker_flush(struct journal *j)
+void worker_flush_probe_results(struct journal *j)
 {
     if (j->writing.count > 0) {
-        write_batch(j);
+        write_probe_result_batch(j);
     }
     if (j->writing.count > 0) {
-        return; /* the older ones first */
+        return; /* older probe results must be written first */
     }
     pthread_mutex_lock(&j->mutex);
     if (j->waiting.count > 0) {
@@ -115,58 +111,56 @@ void worker_flush(struct journal *j)
     }
     pthread_mutex_unlock(&j->mutex);
     if (j->writing.count > 0) {
-        write_batch(j);
+        write_probe_result_batch(j);
     }
 }
 
-/* One slice: a record that comes meanwhile waits for this and no more. */
-static void prune(struct journal *j)
+/* Deletes a limited number of old probe results, so that new writes are delayed only briefly. */
+static void prune_old_probe_results(struct journal *j)
 {
     int removed = 0;
 
-    if (store_prune(j->store, j->newest_ran_ms - j->keep_ms, PRUNE_SLICE, &removed, NULL) !=
-            BATON_OK ||
+    if (store_prune_probe_results(
+            j->store, j->newest_ran_ms - j->keep_ms, PRUNE_SLICE, &removed, NULL) != BATON_OK ||
         removed < PRUNE_SLICE) {
         j->pruning = false;
         j->pruned_ms = worker_now_ms();
     }
 }
 
-/* And hand it back, or on. */
+/* Runs a job and completes it, or passes a history query on to the reader thread. */
 static void run_job(struct journal *j, struct job *job)
 {
-    struct recall *r = job->recall;
-
     switch (job->kind) {
     case JOB_RECORD:
-        job->err = worker_restore(j, &job->error);
+        job->err = worker_recreate_deleted_files(j, &job->error);
         if (job->err == BATON_OK) {
             job->err = store_write_records(j->store, job->record, job->count, &job->error);
         }
         j->errors += job->err != BATON_OK;
-        j->unsettled = true;
+        j->needs_checkpoint = true;
         break;
     case JOB_HISTORY:
-        if (store_observes(&job->query)) {
-            worker_flush(j);
+        if (store_query_wants_probe_results(&job->query)) {
+            worker_flush_probe_results(j);
         }
-        reader_give(j, job); /* it sees what is written by now */
+        journal_queue_history_query(j, job); /* the query sees all earlier writes */
         return;
     case JOB_RECALL:
-        job->err = store_recall(j->store, r->site, r->memory, &job->error);
+        job->err = store_load_group_state(j->store, job->site, job->memory, &job->error);
         break;
     }
-    worker_hand_back(j, job);
+    worker_complete_job(j, job);
 }
 
-void worker_hand_back(struct journal *j, struct job *job)
+void worker_complete_job(struct journal *j, struct job *job)
 {
     uint64_t one = 1;
     ssize_t written;
 
     pthread_mutex_lock(&j->mutex);
     if (job->kind == JOB_RECALL) {
-        job->recall->done = true;
+        job->recalled = true;
         pthread_cond_broadcast(&j->recalled);
     } else {
         DL_APPEND(j->done, job);
@@ -176,11 +170,11 @@ void worker_hand_back(struct journal *j, struct job *job)
     do {
         written = write(j->wake_fd, &one, sizeof one);
     } while (written < 0 && errno == EINTR);
-    assert(written == sizeof one || errno == EAGAIN); /* EAGAIN: it is readable already */
+    assert(written == sizeof one || errno == EAGAIN); /* EAGAIN: a wakeup is pending */
 }
 
-/* When the observations are due, INT64_MAX while there are none. With the mutex. */
-static int64_t flush_due_ms(const struct journal *j)
+/* Returns when the queued probe results must be written; INT64_MAX if none. Needs the mutex. */
+static int64_t get_flush_deadline_ms(const struct journal *j)
 {
     if (j->writing.count > 0) {
         return j->retry_ms;
@@ -191,28 +185,28 @@ static int64_t flush_due_ms(const struct journal *j)
     return j->waiting.count >= WORKER_BATCH ? 0 : j->due_ms;
 }
 
-/* Wait until there is something to do. With the mutex. */
-static void rest(struct journal *j)
+/* Waits until a job is queued or probe results must be written. The caller holds the mutex. */
+static void wait_for_job_or_flush_deadline(struct journal *j)
 {
-    int64_t due_ms = flush_due_ms(j);
+    int64_t due_ms = get_flush_deadline_ms(j);
     struct timespec until = {due_ms / 1000, due_ms % 1000 * 1000000};
 
     if (due_ms == INT64_MAX) {
-        pthread_cond_wait(&j->given, &j->mutex);
+        pthread_cond_wait(&j->job_queued, &j->mutex);
     } else {
-        pthread_cond_timedwait(&j->given, &j->mutex, &until);
+        pthread_cond_timedwait(&j->job_queued, &j->mutex, &until);
     }
 }
 
-bool worker_work(struct journal *j)
+bool worker_run_next_journal_job(struct journal *j)
 {
     struct job *job = j->jobs;
-    bool due = flush_due_ms(j) <= worker_now_ms();
+    bool due = get_flush_deadline_ms(j) <= worker_now_ms();
 
     if (job != NULL) {
         DL_DELETE(j->jobs, job);
         j->n_jobs--;
-    } else if (!due && !j->pruning && !j->unsettled) {
+    } else if (!due && !j->pruning && !j->needs_checkpoint) {
         return false;
     }
     pthread_mutex_unlock(&j->mutex);
@@ -220,61 +214,52 @@ bool worker_work(struct journal *j)
         run_job(j, job);
     }
     if (due) {
-        worker_flush(j);
-    } else if (job == NULL && j->unsettled) {
-        j->unsettled = false;
-        store_settle(j->store);
+        worker_flush_probe_results(j);
+    } else if (job == NULL && j->needs_checkpoint) {
+        j->needs_checkpoint = false;
+        store_checkpoint_wal(j->store);
     } else if (job == NULL) {
-        prune(j);
+        prune_old_probe_results(j);
     }
     pthread_mutex_lock(&j->mutex);
     return true;
 }
 
-static void *worker(void *arg)
+static void *run_worker_thread(void *arg)
 {
     struct journal *j = arg;
 
     pthread_mutex_lock(&j->mutex);
     while (!j->stop || j->jobs != NULL) {
-        if (!worker_work(j) && !j->stop) {
-            rest(j);
+        if (!worker_run_next_journal_job(j) && !j->stop) {
+            wait_for_job_or_flush_deadline(j);
         }
     }
     pthread_mutex_unlock(&j->mutex);
     return NULL;
 }
 
-enum baton_err worker_thread(
+enum baton_err worker_create_thread(
     pthread_t *thread, void *(*run)(void *), struct journal *j, struct baton_error *error)
 {
-    pthread_attr_t attr;
-    sigset_t all, before;
-    int failed;
+    int failed = util_start_thread(thread, STACK_SIZE, run, j);
 
-    pthread_attr_init(&attr);
-    pthread_attr_setstacksize(&attr, STACK_SIZE);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before); /* signals are the main thread's */
-    failed = pthread_create(thread, &attr, run, j);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_attr_destroy(&attr);
     return failed == 0
                ? BATON_OK
                : baton_fail(
-                     error, BATON_LIMIT, "journal: no thread can be started: %s", strerror(failed));
+                     error, BATON_LIMIT, "journal: can't start a thread: %s", strerror(failed));
 }
 
-enum baton_err worker_start(struct journal *j, struct baton_error *error)
+enum baton_err journal_start_worker_thread(struct journal *j, struct baton_error *error)
 {
-    return worker_thread(&j->thread, worker, j, error);
+    return worker_create_thread(&j->thread, run_worker_thread, j, error);
 }
 
-void worker_stop(struct journal *j)
+void journal_stop_worker_thread(struct journal *j)
 {
     pthread_mutex_lock(&j->mutex);
     j->stop = true;
-    pthread_cond_signal(&j->given);
+    pthread_cond_signal(&j->job_queued);
     pthread_mutex_unlock(&j->mutex);
     pthread_join(j->thread, NULL);
 }

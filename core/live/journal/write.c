@@ -1,4 +1,4 @@
-/* Records and observations written, old observations removed. */
+/* Writes records and probe results to the journal, and deletes old probe results. */
 #include "live/journal/store.h"
 
 #include <fcntl.h>
@@ -7,14 +7,14 @@
 #include <unistd.h>
 
 static const char insert_record[] =
-    "INSERT INTO record(id, wall_ms, boot_ms, grp, seq, kind, epoch, plan, plan_kind, node,"
+    "INSERT INTO record(id, wall_ms, boot_ms, grp, seq, kind, epoch, move_id, move_kind, node,"
     " step, attempt, name, from_, to_, row, outcome, text, value1, value2)"
     " VALUES(?1,?2,?3,?4,?5,?6,?7,?8,?9,?10,?11,?12,?13,?14,?15,?16,?17,?18,?19,?20)"
     " ON CONFLICT(grp, seq) DO NOTHING";
 
 static const char same_record[] =
     "SELECT 1 FROM record WHERE grp = ?4 AND seq = ?5 AND kind = ?6 AND epoch = ?7"
-    " AND plan IS ?8 AND plan_kind IS ?9 AND node IS ?10 AND step IS ?11 AND attempt IS ?12"
+    " AND move_id IS ?8 AND move_kind IS ?9 AND node IS ?10 AND step IS ?11 AND attempt IS ?12"
     " AND name IS ?13 AND from_ IS ?14 AND to_ IS ?15 AND row IS ?16 AND outcome IS ?17"
     " AND text IS ?18 AND value1 IS ?19 AND value2 IS ?20 AND ?1 + ?2 + ?3 IS NOT NULL";
 
@@ -22,15 +22,17 @@ static const char insert_observation[] =
     "INSERT INTO observation(id, wall_ms, boot_ms, grp, node, name, outcome, latency_us, text)"
     " VALUES(?1,?2,?3,?4,?5,?6,?7,?8,?9)";
 
-enum baton_err store_prepare_writes(struct store *store, struct baton_error *error)
+enum baton_err store_prepare_write_statements(struct store *store, struct baton_error *error)
 {
-    enum baton_err err = store_prepare(store, insert_record, &store->insert_record, error);
+    enum baton_err err =
+        store_prepare_sql_statement(store, insert_record, &store->insert_record, error);
 
     if (err == BATON_OK) {
-        err = store_prepare(store, same_record, &store->same_record, error);
+        err = store_prepare_sql_statement(store, same_record, &store->same_record, error);
     }
     if (err == BATON_OK) {
-        err = store_prepare(store, insert_observation, &store->insert_observation, error);
+        err = store_prepare_sql_statement(
+            store, insert_observation, &store->insert_observation, error);
     }
     return err;
 }
@@ -62,7 +64,7 @@ static void bind_record(sqlite3_stmt *stmt, const struct store_record *r)
     sqlite3_bind_int64(stmt, 5, r->seq);
     bind_text(stmt, 6, r->kind);
     sqlite3_bind_int64(stmt, 7, r->epoch);
-    bind_number(stmt, 8, r->plan, 0);
+    bind_number(stmt, 8, r->move_id, 0);
     bind_text(stmt, 9, r->move_kind);
     bind_text(stmt, 10, r->node);
     bind_number(stmt, 11, r->step, -1);
@@ -85,7 +87,7 @@ static enum baton_err write_record(
 
     bind_record(store->insert_record, r);
     if (sqlite3_step(store->insert_record) != SQLITE_DONE) {
-        err = store_fail(store, "write", error);
+        err = store_format_sqlite_error(store, "write", error);
     }
     sqlite3_reset(store->insert_record);
     if (err != BATON_OK || sqlite3_changes(store->db) == 1) {
@@ -97,28 +99,29 @@ static enum baton_err write_record(
     return same ? BATON_OK
                 : baton_fail(
                       error, BATON_BUG,
-                      "journal %s: group %s has another record number %lld already: two writers, "
-                      "or an older journal was restored; restart batond",
+                      "journal %s: group %s already has a different record number %lld: there are "
+                      "two writers, or an older journal was restored; restart batond",
                       store->file, r->group, (long long)r->seq);
 }
 
-static enum baton_err replace_start_record(
+static enum baton_err save_start_commands(
     struct store *store, const struct store_record *r, struct baton_error *error)
 {
     sqlite3_stmt *stmt = NULL;
-    enum baton_err err =
-        store_prepare(store, "REPLACE INTO start_record(grp, text) VALUES(?1, ?2)", &stmt, error);
+    enum baton_err err = store_prepare_sql_statement(
+        store, "REPLACE INTO start_record(grp, text) VALUES(?1, ?2)", &stmt, error);
 
     if (err == BATON_OK) {
         bind_text(stmt, 1, r->group);
         bind_text(stmt, 2, r->start_record);
-        err = sqlite3_step(stmt) == SQLITE_DONE ? BATON_OK : store_fail(store, "write", error);
+        err = sqlite3_step(stmt) == SQLITE_DONE ? BATON_OK
+                                                : store_format_sqlite_error(store, "write", error);
     }
     sqlite3_finalize(stmt);
     return err;
 }
 
-static enum baton_err write_observation(
+static enum baton_err insert_probe_result(
     struct store *store, const struct store_observation *o, struct baton_error *error)
 {
     sqlite3_stmt *stmt = store->insert_observation;
@@ -134,17 +137,17 @@ static enum baton_err write_observation(
     sqlite3_bind_int64(stmt, 8, o->latency_us);
     bind_text(stmt, 9, o->detail);
     if (sqlite3_step(stmt) != SQLITE_DONE) {
-        err = store_fail(store, "write", error);
+        err = store_format_sqlite_error(store, "write", error);
     }
     sqlite3_reset(stmt);
     return err;
 }
 
-static enum baton_err end_transaction(
+static enum baton_err commit_or_roll_back(
     struct store *store, enum baton_err err, struct baton_error *error)
 {
     if (err == BATON_OK) {
-        err = store_run(store, "COMMIT", "write", error);
+        err = store_exec_sql(store, "COMMIT", "write", error);
     }
     if (!sqlite3_get_autocommit(store->db)) {
         sqlite3_exec(store->db, "ROLLBACK", NULL, NULL, NULL);
@@ -152,94 +155,18 @@ static enum baton_err end_transaction(
     return err;
 }
 
-static enum baton_err write_records(
-    struct store *store, const struct store_record *record, int count, struct baton_error *error)
-{
-    enum baton_err err = store_run(store, "BEGIN IMMEDIATE", "write", error);
-    int i;
-
-    if (err != BATON_OK) {
-        return err;
-    }
-    for (i = 0; i < count && err == BATON_OK; i++) {
-        err = write_record(store, &record[i], error);
-        if (err == BATON_OK && record[i].start_record != NULL) {
-            err = replace_start_record(store, &record[i], error);
-        }
-    }
-    return end_transaction(store, err, error);
-}
-
-enum baton_err store_write_records(
-    struct store *store, const struct store_record *record, int count, struct baton_error *error)
-{
-    enum baton_err err = write_records(store, record, count, error);
-
-    return err == BATON_IO && store_use_reserve(store) ? write_records(store, record, count, error)
-                                                       : err;
-}
-
-/* Without its own fsync: the next record's covers it. What a power cut can take are the
- * last few observations, never a record. */
-enum baton_err store_write_observations(
-    struct store *store, const struct store_observation *observation, int count,
-    struct baton_error *error)
-{
-    enum baton_err err;
-    int i;
-
-    if (!store_keep_reserve(store)) {
-        return baton_fail(
-            error, BATON_IO,
-            "journal %s: its file system is nearly full, only moves are still recorded; free some "
-            "space (df -h %s)",
-            store->file, store->file);
-    }
-    err = store_run(store, "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE", "write", error);
-    if (err == BATON_OK) {
-        for (i = 0; i < count && err == BATON_OK; i++) {
-            err = write_observation(store, &observation[i], error);
-        }
-        err = end_transaction(store, err, error);
-    }
-    sqlite3_exec(store->db, "PRAGMA synchronous = FULL", NULL, NULL, NULL);
-    return err;
-}
-
-enum baton_err store_prune(
-    struct store *store, int64_t before_ms, int max, int *removed, struct baton_error *error)
-{
-    char sql[256];
-    enum baton_err err;
-
-    snprintf(
-        sql, sizeof sql,
-        "PRAGMA synchronous = NORMAL; DELETE FROM observation WHERE boot_ms < %lld AND id IN "
-        "(SELECT id FROM observation ORDER BY id LIMIT %d)",
-        (long long)before_ms, max);
-    *removed = 0;
-    err = store_run(store, sql, "remove old observations", error);
-    if (err == BATON_OK) {
-        *removed = sqlite3_changes(store->db);
-    }
-    sqlite3_exec(store->db, "PRAGMA synchronous = FULL", NULL, NULL, NULL);
-    return err;
-}
-
-/* ---- The reserve ----------------------------------------------------------------------------- */
-
-/* Room that is kept for records: a file beside the journal, which goes when the disk is full. A
- * move must be written down before it is made, and a full disk of the monitor alone must not stop
- * one. Observations, which are most of what is written, wait until the room is kept again. */
-
+/* A file next to the journal reserves space for records, and is deleted when the disk is full. A
+ * move must be recorded before it is made, and a full disk on the controller must not prevent it.
+ * Observations, which are most of the data, are not written until the space is reserved again. */
 #define RESERVE_BYTES (2 << 20)
 
-static void name_of(const struct store *store, char *name, size_t size)
+static void format_reserved_space_file_path(const struct store *store, char *name, size_t size)
 {
     snprintf(name, size, "%s-reserve", store->file);
 }
 
-bool store_keep_reserve(struct store *store)
+/* Reserves disk space for records. Returns false if the space can't be allocated. */
+static bool reserve_disk_space(struct store *store)
 {
     char name[4096];
     int fd;
@@ -247,7 +174,7 @@ bool store_keep_reserve(struct store *store)
     if (store->has_reserve) {
         return true;
     }
-    name_of(store, name, sizeof name);
+    format_reserved_space_file_path(store, name, sizeof name);
     fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     store->has_reserve = fd >= 0 && posix_fallocate(fd, 0, RESERVE_BYTES) == 0;
     if (fd >= 0) {
@@ -259,11 +186,86 @@ bool store_keep_reserve(struct store *store)
     return store->has_reserve;
 }
 
-bool store_use_reserve(struct store *store)
+/* Frees the reserved disk space. Returns false if none was reserved. */
+static bool delete_reserved_space_file(struct store *store)
 {
     char name[4096];
 
-    name_of(store, name, sizeof name);
+    format_reserved_space_file_path(store, name, sizeof name);
     store->has_reserve = false;
-    return unlink(name) == 0; /* it may be there from before a restart */
+    return unlink(name) == 0; /* the file may be left from before a restart */
+}
+
+static enum baton_err write_records(
+    struct store *store, const struct store_record *record, int count, struct baton_error *error)
+{
+    enum baton_err err =
+        store_exec_sql(store, "PRAGMA synchronous = FULL; BEGIN IMMEDIATE", "write", error);
+    int i;
+
+    if (err != BATON_OK) {
+        return err;
+    }
+    for (i = 0; i < count && err == BATON_OK; i++) {
+        err = write_record(store, &record[i], error);
+        if (err == BATON_OK && record[i].start_record != NULL) {
+            err = save_start_commands(store, &record[i], error);
+        }
+    }
+    return commit_or_roll_back(store, err, error);
+}
+
+enum baton_err store_write_records(
+    struct store *store, const struct store_record *record, int count, struct baton_error *error)
+{
+    enum baton_err err = write_records(store, record, count, error);
+
+    return err == BATON_IO && delete_reserved_space_file(store)
+               ? write_records(store, record, count, error)
+               : err;
+}
+
+/* Probe results are written without fsync; the next record's fsync covers them. A power failure can
+ * lose the last few probe results, but never a record. */
+enum baton_err store_write_probe_results(
+    struct store *store, const struct store_observation *observation, int count,
+    struct baton_error *error)
+{
+    enum baton_err err;
+    int i;
+
+    if (!reserve_disk_space(store)) {
+        return baton_fail(
+            error, BATON_IO,
+            "journal %s: its file system is nearly full, only moves are still recorded; free some "
+            "space (df -h %s)",
+            store->file, store->file);
+    }
+    err = store_exec_sql(store, "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE", "write", error);
+    if (err == BATON_OK) {
+        for (i = 0; i < count && err == BATON_OK; i++) {
+            err = insert_probe_result(store, &observation[i], error);
+        }
+        err = commit_or_roll_back(store, err, error);
+    }
+    return err;
+}
+
+enum baton_err store_prune_probe_results(
+    struct store *store, int64_t before_ms, int max, int *removed, struct baton_error *error)
+{
+    char sql[256];
+    enum baton_err err;
+
+    snprintf(
+        sql, sizeof sql,
+        "PRAGMA synchronous = NORMAL; DELETE FROM observation WHERE boot_ms < %lld AND id IN "
+        "(SELECT id FROM observation ORDER BY id LIMIT %d)",
+        (long long)before_ms, max);
+    *removed = 0;
+    err = store_exec_sql(store, sql, "remove old observations", error);
+    if (err == BATON_OK) {
+        *removed = sqlite3_changes(store->db);
+    }
+    return err;
 }

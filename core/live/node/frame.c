@@ -8,11 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MARK_COST 4096 /* bytes of noise that a mark counts as, which bounds their number */
+#define MARKER_COST 4096 /* a stray frame marker counts as this many bytes of output */
 
-/* ---- Requests ---- */
-
-void frame_wipe(char *text)
+void frame_wipe_and_free_string(char *text)
 {
     if (text != NULL) {
         explicit_bzero(text, strlen(text));
@@ -33,36 +31,35 @@ void frame_add_field(struct frame_request *request, const char *key, const char 
         }
     }
     memcpy(at, "\n", sizeof "\n");
-    frame_wipe(request->fields);
+    frame_wipe_and_free_string(request->fields);
     request->fields = fields;
 }
 
-char *frame_format(const struct frame_request *request)
+char *frame_serialize_request(const struct frame_request *request)
 {
     const char *input = request->input != NULL ? request->input : "";
-    char *rest = text_format(
+    char *rest = text_format_alloc(
         " %" PRId64 " %s %s %" PRId64 " %d %d %" PRId64 " %" PRId64 " %" PRId64 " %zu\n%send\n%s",
         request->id, request->verb, request->scope, request->operation, request->changes,
         request->starts, request->deadline_ms, request->timeout_ms, request->grace_ms,
         strlen(input), request->fields != NULL ? request->fields : "", input);
-    char *text = text_format("%08zu%s", strlen(rest), rest);
+    char *text = text_format_alloc("%08zu%s", strlen(rest), rest);
 
-    frame_wipe(rest);
+    frame_wipe_and_free_string(rest);
     return text;
 }
 
-/* ---- Answers ---- */
-
-void frame_answer_fini(struct frame_answer *answer)
+void frame_response_fini(struct frame_response *answer)
 {
     free(answer->out.text);
     free(answer->err.text);
     memset(answer, 0, sizeof *answer);
 }
 
-void frame_expect(struct frame_answer *answer, int64_t id, size_t out_max, size_t err_max)
+void frame_reset_response_parser(
+    struct frame_response *answer, int64_t id, size_t out_max, size_t err_max)
 {
-    frame_answer_fini(answer);
+    frame_response_fini(answer);
     answer->out.max = out_max;
     answer->err.max = err_max;
     answer->stream[0].target = id == 0 ? &answer->out : NULL;
@@ -70,8 +67,8 @@ void frame_expect(struct frame_answer *answer, int64_t id, size_t out_max, size_
     snprintf(answer->prefix, sizeof answer->prefix, "#baton:%" PRId64 " ", id);
 }
 
-static void store_output(
-    struct frame_answer *answer, struct frame_output *output, const char *data, size_t len)
+static void append_command_output(
+    struct frame_response *answer, struct frame_output *output, const char *data, size_t len)
 {
     size_t excess, dropped;
 
@@ -83,7 +80,7 @@ static void store_output(
         answer->on_stdout(answer->arg, data, len);
     }
     excess = output->len + len > output->max ? output->len + len - output->max : 0;
-    answer->cut = answer->cut || excess > 0;
+    answer->truncated = answer->truncated || excess > 0;
     output->text = realloc(output->text, output->len + len - excess + 1);
     if (output == &answer->err) {
         dropped = excess < output->len ? excess : output->len;
@@ -107,8 +104,8 @@ static bool parse_number(const char **text, int64_t min, int64_t max, int64_t *n
     return end != begin && *number >= min && *number <= max;
 }
 
-/* "exited 0 84070 0\n" */
-static bool parse_end(struct frame_answer *answer, const char *text)
+/* Parses the fields of the line that ends a node's response, such as "exited 0 84070 0\n". */
+static bool parse_response_end_line(struct frame_response *answer, const char *text)
 {
     static const char *const names[] = {
         [FRAME_EXITED] = "exited ",
@@ -138,49 +135,52 @@ static bool parse_end(struct frame_answer *answer, const char *text)
            parse_number(&text, 0, FRAME_NUMBER_MAX, &answer->newest) && *text == '\n';
 }
 
-static void parse_mark(struct frame_answer *answer, struct frame_stream *stream)
+static void parse_response_marker_line(struct frame_response *answer, struct frame_stream *stream)
 {
-    const char *text = stream->mark + strlen(answer->prefix);
+    const char *text = stream->marker + strlen(answer->prefix);
 
-    stream->mark[stream->mark_len] = '\0';
-    stream->mark_len = 0;
+    stream->marker[stream->marker_len] = '\0';
+    stream->marker_len = 0;
     stream->target = strcmp(text, "out\n") == 0   ? &answer->out
                      : strcmp(text, "err\n") == 0 ? &answer->err
                                                   : NULL;
     stream->ended = strncmp(text, "end ", 4) == 0 &&
-                    (stream != &answer->stream[0] || parse_end(answer, text + 4));
+                    (stream != &answer->stream[0] || parse_response_end_line(answer, text + 4));
     answer->begun = true;
-    answer->noise_len += MARK_COST;
+    answer->noise_len += MARKER_COST;
 }
 
-/* The number of bytes before the first possible mark. */
-static size_t count_plain(const char *prefix, const char *data, size_t len)
+/* Returns the number of bytes before the first complete or partial "#baton:ID" marker in `data`. */
+static size_t count_bytes_before_marker(const char *prefix, const char *data, size_t len)
 {
-    const char *mark = memmem(data, len, prefix, strlen(prefix));
+    const char *marker = memmem(data, len, prefix, strlen(prefix));
     size_t tail = len < strlen(prefix) ? len : strlen(prefix);
 
-    mark = mark != NULL ? mark : memchr(data + len - tail, prefix[0], tail);
-    return mark != NULL ? (size_t)(mark - data) : len;
+    marker = marker != NULL ? marker : memchr(data + len - tail, prefix[0], tail);
+    return marker != NULL ? (size_t)(marker - data) : len;
 }
 
-void frame_parse(struct frame_answer *answer, int stream_index, const char *data, size_t len)
+void frame_parse_response_chunk(
+    struct frame_response *answer, int stream_index, const char *data, size_t len)
 {
     struct frame_stream *stream = &answer->stream[stream_index];
     size_t prefix_len = strlen(answer->prefix), at = 0;
 
     while (at < len && !stream->ended) {
-        size_t plain = stream->mark_len == 0 ? count_plain(answer->prefix, data + at, len - at) : 0;
+        size_t plain = stream->marker_len == 0
+                           ? count_bytes_before_marker(answer->prefix, data + at, len - at)
+                           : 0;
 
         if (plain > 0) {
-            store_output(answer, stream->target, data + at, plain);
+            append_command_output(answer, stream->target, data + at, plain);
             at += plain;
         } else if (
-            stream->mark_len < prefix_len ? data[at] != answer->prefix[stream->mark_len]
-                                          : stream->mark_len + 1 >= sizeof stream->mark) {
-            store_output(answer, stream->target, stream->mark, stream->mark_len);
-            stream->mark_len = 0;
-        } else if ((stream->mark[stream->mark_len++] = data[at++]) == '\n') {
-            parse_mark(answer, stream);
+            stream->marker_len < prefix_len ? data[at] != answer->prefix[stream->marker_len]
+                                            : stream->marker_len + 1 >= sizeof stream->marker) {
+            append_command_output(answer, stream->target, stream->marker, stream->marker_len);
+            stream->marker_len = 0;
+        } else if ((stream->marker[stream->marker_len++] = data[at++]) == '\n') {
+            parse_response_marker_line(answer, stream);
         }
     }
     answer->noise_len += len - at;

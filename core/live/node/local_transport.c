@@ -1,4 +1,4 @@
-/* The transport to the node on which this process runs: a child process. */
+/* Transport to the local node: runs the node script as a child process. */
 #include "base/text.h"
 #include "live/exec/child.h"
 #include "live/node/transport.h"
@@ -7,23 +7,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void *local_create(struct live *live)
+static void *local_transport_create_state(struct live *live)
 {
     return live;
 }
 
-static void local_reload(void *live, const struct config *config)
+static void local_transport_reload_noop(void *live, const struct config *config)
 {
     (void)live;
     (void)config;
 }
 
-static void local_destroy(void *live)
+static void local_transport_destroy_noop(void *live)
 {
     (void)live;
 }
 
-static char *local_format_endpoint(const struct config_node *node)
+static char *local_format_empty_endpoint(const struct config_node *node)
 {
     (void)node;
     return strdup("");
@@ -52,45 +52,48 @@ static void on_local_exit(void *arg, const struct child_result *result)
         channel, result->signal != 0 ? 128 + result->signal : result->code, NULL, false);
 }
 
-static bool local_open(
-    void *live, const struct config_node *node, struct channel *channel, char *why, size_t why_size)
+static bool local_spawn_shell(
+    void *state, const struct config_node *node, struct channel *channel, char *why,
+    size_t why_size)
 {
-    const char *socket = live_config(live)->control_socket;
+    struct live *live = state;
+    const char *socket = live->config->control_socket;
     const char *slash = socket != NULL ? strrchr(socket, '/') : NULL;
-    char *runtime = text_format(
+    char *runtime = text_format_alloc(
         "BATON_RUNTIME=%.*s", slash != NULL ? (int)(slash - socket) : 0,
         slash != NULL ? socket : "");
     struct child_setup setup = {
         .program.argv =
             (const char *const[]){"/usr/bin/env", runtime, "sh", "-c", channel->command, NULL},
-        .talks = true,
+        .keep_stdin = true,
         .done = on_local_exit,
         .arg = channel,
-        .heard = on_local_stdout,
-        .heard_errors = on_local_stderr,
-        .heard_arg = channel,
+        .on_stdout = on_local_stdout,
+        .on_stderr = on_local_stderr,
+        .output_arg = channel,
     };
 
     (void)node;
     channel->login = "on this machine";
-    channel->handle = child_start(live_children(live), &setup, why, why_size);
+    channel->handle = child_start(live->children, &setup, why, why_size);
     free(runtime);
     return channel->handle != NULL;
 }
 
-static bool local_write(struct channel *channel, const char *data, size_t len)
+static bool local_write_to_child_stdin(struct channel *channel, const char *data, size_t len)
 {
     return child_write(channel->handle, data, len);
 }
 
-/* The program is not killed, because it must first end the command that it runs. */
-static void local_close(struct channel *channel, bool abandoned)
+/* Closes stdin without killing the script, which must first terminate its running command. */
+static void local_close_child_pipes(struct channel *channel, bool abandoned)
 {
     (void)abandoned;
-    child_release(channel->handle);
+    child_detach_and_close_pipes(channel->handle);
 }
 
 const struct transport local_transport = {
-    local_create, local_reload, local_destroy, local_format_endpoint,
-    local_open,   local_write,  local_close,
+    local_transport_create_state, local_transport_reload_noop, local_transport_destroy_noop,
+    local_format_empty_endpoint,  local_spawn_shell,           local_write_to_child_stdin,
+    local_close_child_pipes,
 };

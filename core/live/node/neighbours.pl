@@ -1,25 +1,25 @@
-# ARP and IPv6 neighbour discovery, for node.sh.
+# Sends ARP and IPv6 neighbour discovery packets for node.sh.
 #
 #   announce                 reads lines of "INTERFACE ADDRESS", and announces each address while
 #                            the interface has it. Prints the lines that it cannot handle
-#   probe INTERFACE ADDRESS  prints the MAC address of everybody who answers for it within 1 s
-#   promote INTERFACE        sets promote_secondaries, also where /proc/sys is read-only
+#   probe INTERFACE ADDRESS  prints the MAC address of each host that replies for ADDRESS within 1 s
+#   promote INTERFACE        sets promote_secondaries, even if /proc/sys is read-only
 #
-# Any exit status but 0 means that the caller should try another tool. The script loads no module,
-# because a minimal system has none. The numbers are those of Linux; a comment above names them.
+# Any exit status but 0 means that the caller should try another tool. The script loads no module, because a minimal
+# system has none. Numeric constants are those of Linux; the comment above each use names them.
 my $mode = shift;
 $0 = "baton-$mode";
 my $broadcast = chr(255) x 6;
 my ($interface, $six, $ip, $raw);
 
-# False if there is no raw socket, or if the interface is not Ethernet (ARPHRD_ETHER).
+# Opens a raw socket for an interface. Returns false on failure, or if the interface is not Ethernet (ARPHRD_ETHER).
 sub open_interface {
     ($interface, my $text) = @_;
     ($six, $ip) = (scalar $text =~ /:/, parse_address($text));
-    # AF_NETLINK, AF_INET6 with IPPROTO_ICMPV6, or AF_PACKET; SOCK_RAW. A move waits for "promote",
-    # and closing a packet socket takes 10 ms.
+    # AF_NETLINK, AF_INET6 with IPPROTO_ICMPV6, or AF_PACKET; SOCK_RAW. "promote" avoids a packet socket, because
+    # closing one takes 10 ms and would delay the failover.
     socket $raw, $mode eq "promote" ? 16 : $six ? 10 : 17, 3, $six ? 58 : 0 or return;
-    return !ifindex() || unpack("S", read_interface(0x8927)) == 1;
+    return !get_ifindex() || unpack("S", read_interface(0x8927)) == 1;
 }
 
 sub parse_address {
@@ -34,11 +34,11 @@ sub read_interface {
     my $request = pack "Z40", $interface;
     return ioctl($raw, $_[0], $request) ? substr $request, 16 : "";
 }
-# SIOCGIFINDEX, SIOCGIFHWADDR
-sub ifindex { scalar unpack "L", read_interface(0x8933) }
-sub mac { substr read_interface(0x8927), 2, 6 }
+# The ioctl numbers are SIOCGIFINDEX and SIOCGIFHWADDR.
+sub get_ifindex { scalar unpack "L", read_interface(0x8933) }
+sub get_mac { substr read_interface(0x8927), 2, 6 }
 
-sub attribute { pack "S S a*", 4 + length $_[1], @_ }
+sub pack_attribute { pack "S S a*", 4 + length $_[1], @_ }
 
 sub send_netlink {
     my ($type, $flags, $body) = @_;
@@ -48,11 +48,11 @@ sub send_netlink {
     return $netlink;
 }
 
-# Returns the attributes of the address if the interface has it. bind() is no test for that: with
+# Returns the netlink attributes of the address if the interface has it. bind() can't test this, because with
 # ip_nonlocal_bind it succeeds for any address.
 sub find_address {
     # RTM_GETADDR, NLM_F_REQUEST | NLM_F_DUMP
-    my ($netlink, $index) = (send_netlink(22, 0x301, pack "C x7", $six ? 10 : 2), ifindex());
+    my ($netlink, $index) = (send_netlink(22, 0x301, pack "C x7", $six ? 10 : 2), get_ifindex());
     while (sysread $netlink, my $buffer, 65536) {
         while (my ($length, $type) = unpack "L S", $buffer) {
             # RTM_NEWADDR
@@ -69,74 +69,74 @@ sub find_address {
     return;
 }
 
-# See request_deprecation in address.c, also for the prefix length 255.
-sub deprecate {
+# Marks an IPv6 address as deprecated. deprecate_ipv6_address in address.c explains why, and the prefix length 255.
+sub deprecate_address {
     my ($found) = @_;
     # IFA_CACHEINFO begins with the preferred lifetime.
     return if !unpack "L", $found->{6};
     # RTM_NEWADDR, NLM_F_REQUEST | NLM_F_REPLACE; IFA_LOCAL, IFA_FLAGS, IFA_CACHEINFO
-    send_netlink(20, 0x101, pack("C C x2 L", 10, 255, ifindex()) . attribute(2, $ip)
-        . attribute(8, $found->{8}) . attribute(6, chr(0) x 4 . substr $found->{6}, 4));
+    send_netlink(20, 0x101, pack("C C x2 L", 10, 255, get_ifindex()) . pack_attribute(2, $ip)
+        . pack_attribute(8, $found->{8}) . pack_attribute(6, chr(0) x 4 . substr $found->{6}, 4));
 }
 
 sub send_arp {
     my ($operation, $sender, $target_mac) = @_;
-    my $header = $broadcast . mac() . pack "n3 C2 n", 0x806, 1, 0x800, 6, 4, $operation;
-    send $raw, $header . mac() . $sender . $target_mac . $ip, 0,
-        pack "S n L x12", 17, 0x806, ifindex();
+    my $header = $broadcast . get_mac() . pack "n3 C2 n", 0x806, 1, 0x800, 6, 4, $operation;
+    send $raw, $header . get_mac() . $sender . $target_mac . $ip, 0,
+        pack "S n L x12", 17, 0x806, get_ifindex();
 }
 
 sub send_ndp {
     my ($type, $flags, $option, $to) = @_;
     # IPPROTO_IPV6, IPV6_MULTICAST_HOPS
     setsockopt $raw, 41, 18, 255;
-    send $raw, pack("C x3 C x3 a16 C C a6", $type, $flags, $ip, $option, 1, mac()), 0,
-        pack "S x6 a16 L", 10, $to, ifindex();
+    send $raw, pack("C x3 C x3 a16 C C a6", $type, $flags, $ip, $option, 1, get_mac()), 0,
+        pack "S x6 a16 L", 10, $to, get_ifindex();
 }
 
-# RFC 5227, 2.3, and RFC 4861, 7.2.6. Some devices only notice ARP replies, so every second
-# announcement is one. A router that omits the router flag loses its place as a default router.
-sub announce {
+# Sends a gratuitous ARP packet (RFC 5227, 2.3) or a neighbour advertisement (RFC 4861, 7.2.6). Some devices ignore ARP
+# requests, so every second announcement is a reply. A router that omits the router flag stops being a default router.
+sub send_announcement {
     my ($count) = @_;
     my $found = find_address() or return;
-    return send_arp($count % 2 ? (2, $ip, mac()) : (1, $ip, $broadcast)) if !$six;
+    return send_arp($count % 2 ? (2, $ip, get_mac()) : (1, $ip, $broadcast)) if !$six;
     open my $forwarding, "<", "/proc/sys/net/ipv6/conf/$interface/forwarding";
     send_ndp(136, <$forwarding> > 0 ? 0xa0 : 0x20, 2, parse_address("ff02::1"));
-    deprecate($found);
+    deprecate_address($found);
 }
 
-# Returns whether there is something to read, and the time that is left.
-sub await {
+# Waits until a socket is readable or a timeout expires. Returns whether it is readable, and the remaining time.
+sub wait_readable {
     vec(my $bits, fileno $_[0], 1) = 1;
     return select $bits, undef, undef, $_[1];
 }
 
-# The first announcement may be lost, so a child process repeats it.
-sub announce_on_request {
+# Announces each address read from stdin. The first announcement may be lost, so a child process repeats it.
+sub announce_from_stdin {
     ($SIG{CHLD}, $|) = ("IGNORE", 1);
     while (my $line = <STDIN>) {
         open_interface(split " ", $line) or print($line), next;
-        announce(0);
+        send_announcement(0);
         close($raw), next if fork // 1;
         my @gaps = (0.05, 0.2, 1, 3);
-        while (my $gap = shift @gaps) { select undef, undef, undef, $gap; announce(scalar @gaps) }
+        while (my $gap = shift @gaps) { select undef, undef, undef, $gap; send_announcement(scalar @gaps) }
         exit;
     }
 }
 
-# RFC 5227, 2.1.1, and RFC 4861, 7.2.2.
-sub probe {
+# Prints the MAC addresses of hosts that use the IP address (RFC 5227, 2.1.1, and RFC 4861, 7.2.2).
+sub probe_address {
     if ($six) {
         # SOL_SOCKET, SO_BINDTODEVICE
         setsockopt $raw, 1, 25, "$interface\0";
         send_ndp(135, 0, 1, substr(parse_address("ff02::1:ff00:0"), 0, 13) . substr $ip, 13)
             or exit 1;
     } else {
-        bind $raw, pack "S n L x12", 17, 0x806, ifindex();
+        bind $raw, pack "S n L x12", 17, 0x806, get_ifindex();
         send_arp(1, chr(0) x 4, chr(0) x 6) or exit 1;
     }
     my ($ready, $left, %seen) = (0, 1);
-    while ($left > 0 && (($ready, $left) = await($raw, $left)) && $ready > 0) {
+    while ($left > 0 && (($ready, $left) = wait_readable($raw, $left)) && $ready > 0) {
         sysread $raw, my $packet, 1500;
         my ($mac) = $six ? $packet =~ /^\x88.{7}\Q$ip\E\x02\x01(.{6})/s
             : $packet =~ /^.{20}\0\x02(.{6})\Q$ip\E/s;
@@ -147,11 +147,11 @@ sub probe {
 if ($mode eq "promote") {
     open_interface(@ARGV);
     # RTM_SETLINK; IFLA_AF_SPEC, AF_INET, IFLA_INET_CONF, IPV4_DEVCONF_PROMOTE_SECONDARIES
-    send_netlink(19, 1, pack("x4 L x8", ifindex())
-        . attribute(26, attribute(2, attribute(1, attribute(20, pack "L", 1)))));
+    send_netlink(19, 1, pack("x4 L x8", get_ifindex())
+        . pack_attribute(26, pack_attribute(2, pack_attribute(1, pack_attribute(20, pack "L", 1)))));
 } elsif ($mode eq "probe") {
     open_interface(@ARGV) or exit 1;
-    probe();
+    probe_address();
 } else {
-    announce_on_request();
+    announce_from_stdin();
 }

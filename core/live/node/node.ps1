@@ -1,8 +1,8 @@
-# Baton's side of a session on a Windows node. Reads one request after the other from stdin and
-# answers each on stdout and stderr; frame.h has the format. For Windows PowerShell 5.1 and later.
+# Executes batond's requests on a Windows node. Reads one request at a time from stdin and responds on stdout and
+# stderr; frame.h describes the format. Requires Windows PowerShell 5.1 or later.
 #
-# batond drops the comments and joins the lines with semicolons. So a comment has a line of its own,
-# a statement continues only after "{", "(" or ",", and else, catch and finally follow their "}".
+# batond drops the comments and joins the lines with semicolons. So a comment has a line of its own, a statement
+# continues only after "{", "(" or ",", and else, catch and finally follow their "}".
 #
 # Passwords are never part of a script or a cmdlet's parameter, because Windows may log both.
 
@@ -10,19 +10,19 @@ $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
 $Protocol = 1
 
-# In milliseconds. TickCount wraps after 25 days, and the date can be set.
+# Returns the uptime in milliseconds. TickCount would wrap after 25 days, and the wall clock can be changed.
 function Get-UptimeMs {
     [int64](1000 * ([Diagnostics.Stopwatch]::GetTimestamp() / [Diagnostics.Stopwatch]::Frequency))
 }
 
-# ---- The check against late operations: see node.sh ----------------------------------------------
+# ---- Rejecting late operations: see node.sh ------------------------------------------------------
 #
-# Operations are recorded in a volatile key of the registry, which is in memory and which only
-# administrators can write. An entry is "NUMBER PID START" while the request changes something, and
-# else "NUMBER 0 0". Windows soon reuses a PID, but not together with its start time.
+# Operations are recorded in a volatile registry key, which is in memory and which only administrators can write. An
+# entry is "NUMBER PID START" while the request modifies the node, and otherwise "NUMBER 0 0". Windows soon reuses a
+# PID, but not together with its start time.
 
-# taskkill also ends the children, but it needs WMI, which may hang.
-function Stop-Session($processId, $startTime) {
+# Kills a process. taskkill also kills the children, but needs WMI, which may hang; so Kill() is called too.
+function Stop-ProcessTree($processId, $startTime) {
     try { $older = [Diagnostics.Process]::GetProcessById($processId) } catch { return }
     if ($older.StartTime.ToFileTime() -eq $startTime) {
         try {
@@ -35,7 +35,7 @@ function Stop-Session($processId, $startTime) {
     }
 }
 
-# Records the request, ends what older operations still run, and sets Newest.
+# Records the request, kills the remaining processes of older operations, and sets Newest.
 function Register-Operation {
     $number = $request.Operation
     $request.Records = [Microsoft.Win32.Registry]::LocalMachine.CreateSubKey(
@@ -50,7 +50,7 @@ function Register-Operation {
         if ($other -gt $request.Newest) { $request.Newest = $other }
         if ($other -lt $number) {
             if (($parts[1] -ne '0') -and ($parts[1] -ne "$PID")) {
-                try { Stop-Session ($parts[1]) ($parts[2]) } catch { }
+                try { Stop-ProcessTree ($parts[1]) ($parts[2]) } catch { }
             }
             $request.Records.DeleteValue($entry, $false)
         }
@@ -62,22 +62,22 @@ function Get-TimeLeft {
     if ($left -gt 0) { [int]$left } else { 0 }
 }
 
-# True if the watcher of self-fencing has stopped the group since this request was sent, or the
-# controller does not know of that stop yet. See lua/scripts/windows_watcher/state.ps1.
-function Test-Barred {
+# Returns true if the self-fencing watcher has stopped the group since this request was sent, or if the controller has
+# not yet seen that stop. See lua/scripts/windows_watcher/state.ps1.
+function Test-SelfFenced {
     $key = 'HKEY_LOCAL_MACHINE\SOFTWARE\BatonWatcher.' + $request.Scope.Split('@')[0]
     if ([Microsoft.Win32.Registry]::GetValue($key, 'stopping', $null)) { return $true }
     $barred = [Microsoft.Win32.Registry]::GetValue($key, 'barred', $null)
     $barred -and (($request.Deadline - $request.Timeout) -le [int64]$barred)
 }
 
-# Sets Status if the request must not run.
+# Sets $request.Status if the request is late or superseded and must not run.
 function Approve-Request {
     if ($request.Operation -ne 0) {
         try { Register-Operation } catch { }
     }
     if ($request.Changes -and $request.Starts) {
-        try { if (Test-Barred) { $request.Status = 'late' } } catch { }
+        try { if (Test-SelfFenced) { $request.Status = 'late' } } catch { }
     }
     $latest = (Get-UptimeMs) + $request.Timeout
     if ($latest -lt $request.Deadline) { $request.Deadline = $latest }
@@ -87,10 +87,9 @@ function Approve-Request {
 
 # ---- Commands ------------------------------------------------------------------------------------
 
-# Sets Status if the share can't be used. The errors are 5: access denied; 86 and 1326: wrong
-# password; 1327 to 1331 and 1909: the account may not log in; 1219: it has logged in already. The
-# drive ends with the scope, so this function is dot-sourced. A script finds the login in
-# $BatonShareLogin.
+# Connects to the share, and sets $request.Status on failure. The error codes are 5: access denied; 86 and 1326: wrong
+# password; 1327 to 1331 and 1909: the account may not log in; 1219: already logged in. The drive is removed at the end
+# of the scope, so callers dot-source this function. Scripts find the credential in $BatonShareLogin.
 function Connect-Share {
     if (-not $request.User) {
         try { $null = [IO.File]::GetAttributes($request.Share) } catch {
@@ -114,8 +113,8 @@ function Connect-Share {
     }
 }
 
-# Runs in a second runspace, where `exit` ends the script and not the process, and where modules
-# stay loaded. Out-String would break a long text into lines.
+# This wrapper runs a script in a second runspace, where `exit` ends the script and not the process, and where modules
+# stay loaded. Strings bypass Out-String, which would wrap long lines.
 $scriptRunner = {
     param($BatonScript, $BatonShareLogin)
     $ErrorActionPreference = 'Stop'
@@ -143,7 +142,7 @@ function Invoke-Script {
     }
 }
 
-# cmd.exe gets the line as it would from WinRM, and writes to the session's own streams.
+# Runs a command line with cmd.exe, as WinRM would. The program inherits the session's stdout and stderr.
 function Invoke-Program {
     $start = New-Object Diagnostics.ProcessStartInfo
     $start.FileName = 'cmd.exe'
@@ -157,14 +156,14 @@ function Invoke-Program {
     } catch { }
     if (-not $program.WaitForExit((Get-TimeLeft))) {
         $request.Status = 'timeout'
-        try { Stop-Session ($program.Id) ($program.StartTime.ToFileTime()) } catch { }
+        try { Stop-ProcessTree ($program.Id) ($program.StartTime.ToFileTime()) } catch { }
         return
     }
     $request.Code = $program.ExitCode
 }
 
-# The variables are set for this command only.
-function Invoke-Run {
+# Runs a program or script. The request's environment variables are set for this command only.
+function Invoke-RunRequest {
     if ($request.Share) { . Connect-Share }
     if ($request.Status -ne 'exited') { return }
     $saved = @{}
@@ -182,7 +181,7 @@ function Invoke-Run {
 
 # ---- The fencing token ---------------------------------------------------------------------------
 
-# The lock is a file that nobody else may open.
+# Opens a lock file for exclusive access, retrying for up to 2 s.
 function Lock-File($path) {
     $attempts = 0
     while ($true) {
@@ -194,8 +193,8 @@ function Lock-File($path) {
     }
 }
 
-# ReplaceFile can fail between its two renames. Then only the new file exists, and counts if it is
-# whole. If it is not, its writer has died before it could answer.
+# Reads the fencing token. ReplaceFile can fail between its two renames and leave only the .new file. That file is used
+# if it is complete; if not, its writer died before it could acknowledge the token.
 function Read-Token($path) {
     foreach ($file in @($path, "$path.new")) {
         if ([IO.File]::Exists($file)) {
@@ -207,7 +206,7 @@ function Read-Token($path) {
     '0 0'
 }
 
-# The second flush makes the name durable too.
+# Replaces the token file atomically. The second flush makes the rename durable too.
 function Write-Token($path, $text) {
     $bytes = $utf8.GetBytes($text)
     $file = [IO.File]::Open("$path.new", 'Create', 'Write', 'None')
@@ -226,8 +225,8 @@ function Write-Token($path, $text) {
     try { $file.Flush($true) } finally { $file.Dispose() }
 }
 
-# Returns the token, after it has replaced an older one. All users may create files below
-# C:\ProgramData, so the directory is only for SYSTEM, administrators and its owner.
+# Stores $token if it is newer than the saved fencing token, and returns the saved token. All users may create files
+# below C:\ProgramData, so the directory is restricted to SYSTEM, administrators and its owner.
 function Update-Token($directory, $name, $token) {
     $path = $directory + '\' + $name
     if (-not [IO.Directory]::Exists($directory)) {
@@ -253,7 +252,7 @@ function Update-Token($directory, $name, $token) {
 
 # ---- Requests ------------------------------------------------------------------------------------
 
-# Returns nothing at the end of stdin. A request that is cut off never runs.
+# Reads one request from stdin, or returns nothing at EOF. A truncated request never runs.
 function Read-Request {
     $digits = $utf8.GetString($stdin.ReadBytes(8))
     if ($digits -cnotmatch '^[0-9]{8}$') { return }
@@ -283,8 +282,8 @@ function Read-Request {
     $new
 }
 
-# A timer kills this process, because nothing else interrupts a cmdlet that blocks. A script that
-# starts something gets no extra time. For a program, Invoke-Program enforces the deadline.
+# Runs the request. At the deadline a timer kills this process, because nothing else interrupts a blocked cmdlet. A
+# script that starts a resource gets no extra time. For a program, Invoke-Program enforces the deadline.
 function Invoke-Request {
     Approve-Request
     if ($request.Status -ne 'exited') { return }
@@ -300,14 +299,14 @@ function Invoke-Request {
             $request.Code = 0
             if ($request.Token -and ($found -cne $request.Token)) { $request.Code = 3 }
         } else {
-            Invoke-Run
+            Invoke-RunRequest
         }
     } finally {
         $timer.Dispose()
     }
 }
 
-function Send-Mark($onStdout, $onStderr) {
+function Send-Marker($onStdout, $onStderr) {
     $stdout.Write('#baton:' + $request.Id + " $onStdout`n")
     $stderr.Write('#baton:' + $request.Id + " $onStderr`n")
 }
@@ -320,7 +319,7 @@ function Complete-Request {
         } catch { }
     }
     $mark = 'end ' + $request.Status + ' ' + $request.Code + ' ' + (Get-UptimeMs) + ' ' + $request.Newest
-    Send-Mark $mark $mark
+    Send-Marker $mark $mark
 }
 
 # In constrained language mode no method can be called, not even to print an error.
@@ -328,7 +327,7 @@ if ($ExecutionContext.SessionState.LanguageMode -ne 'FullLanguage') { exit 75 }
 if ($PSVersionTable.PSVersion -lt [Version]'5.1') { exit 76 }
 
 try {
-    # The streams are opened anew, so that no code page matters.
+    # The standard streams are reopened as UTF-8, so that the console's code page does not matter.
     $utf8 = New-Object Text.UTF8Encoding $false
     try {
         [Console]::OutputEncoding = $utf8
@@ -354,7 +353,7 @@ try {
         Complete-Request
         $request = Read-Request
         if (-not $request) { exit 0 }
-        Send-Mark 'out' 'err'
+        Send-Marker 'out' 'err'
         try { Invoke-Request } catch { $stderr.WriteLine($_.Exception.GetBaseException().Message) }
     }
 } catch {

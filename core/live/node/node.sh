@@ -1,13 +1,13 @@
 #!/bin/sh
-# Baton's side of a session on a Linux node. Reads one request after the other from stdin and
-# answers each on stdout; frame.h has the format. Runs under dash, bash and BusyBox.
+# Executes batond's requests on a Linux node. Reads one request at a time from stdin and responds on stdout; frame.h
+# describes the format. Runs under dash, bash and BusyBox.
 #
-# batond sends this file to `sh -s`, with neighbours.pl in $neighbours and reaper.pl in $reaper.
-# With the argument "sudo" the session runs under sudo, so that it can end any process of a command.
-# The next argument is then $SSH_CONNECTION, which sudo removes from the environment.
-# `baton restrict` also assigns $baton_allowed, and the result is installed as a forced command.
+# batond sends this file to `sh -s`, with neighbours.pl in $neighbours and reaper.pl in $reaper. With the argument
+# "sudo" the session runs under sudo, so that it can kill any process of a command. The next argument is then
+# $SSH_CONNECTION, which sudo removes from the environment. `baton restrict` also assigns $baton_allowed, and the result
+# is installed as an SSH forced command.
 #
-# Nothing that is read from stdin is evaluated.
+# Data from stdin is never evaluated as shell code.
 
 PROTOCOL=1
 NL='
@@ -30,13 +30,13 @@ identify_process() {
     process=$1:${21}
 }
 
-# list_processes ID KNOWN: prints "PID:START" of each live process of the request ID, but for this
-# session's shell, its `ip`, and $process with its children. Parents come first: a script whose
-# child is killed before it would go on with its next line.
+# list_processes ID KNOWN: prints "PID:START" of each live process of the request ID, except this session's shell, its
+# `ip`, and $process with its children. Parents are listed first, because a script whose child is killed first would
+# continue with its next line.
 #
-# A process belongs to the request if it is in the list KNOWN, or carries a tag, or if its parent or
-# its session leader belongs to it. There are two tags, because `env -i` drops the first and su may
-# drop the second: a variable, and the limit on file locks, which Linux has ignored since 2.4.25.
+# A process belongs to the request if it is in the list KNOWN, or carries a tag, or if its parent or its session leader
+# belongs to the request. There are two tags, because `env -i` drops the first and su may drop the second: an
+# environment variable, and the limit on file locks, which Linux has ignored since 2.4.25.
 list_processes() {
     tagged=$(printf '%s\n' /proc/[0-9]*/environ /proc/[0-9]*/limits |
         xargs grep -ls -e "BATON_REQUEST=$1" -e "^Max file locks  *$1 ")
@@ -71,9 +71,9 @@ list_processes() {
             }'
 }
 
-# end_processes ID KNOWN [FILE]: sends SIGTERM to the processes of a request, and SIGKILL after half
-# of $grace. Fails if some are left after about a second more; they are in $remaining and in FILE.
-end_processes() {
+# terminate_processes ID KNOWN [FILE]: sends SIGTERM to the processes of a request, and SIGKILL after half of $grace.
+# Fails if any survive for about another second; the survivors are listed in $remaining and in FILE.
+terminate_processes() {
     identify_process
     read_clock
     kill_at=$((now + grace / 2)) remaining=$2 signal=TERM round=0 groups=
@@ -82,10 +82,10 @@ end_processes() {
         remaining=$listed groups=${groups:-$listed}
         read_clock
         [ -n "$listed" ] && [ "$now" -lt $kill_at ] && [ $round -le $((grace / 40 + 1)) ] || signal=KILL
-        # A scan can miss a process that forks and exits again and again. A signal to its group can't.
+        # A scan of /proc can miss a process that forks and exits repeatedly, so process groups are killed too.
         for one in $remaining; do kill -$signal "${one%:*}"; done
         [ $signal != KILL ] || for one in $groups; do kill -KILL "-${one%:*}"; done
-        # Without truncation, because a reader must never find the file empty too early.
+        # The file is overwritten without truncation, because a reader would take an empty list as "all exited".
         [ -z "$3" ] || echo "$remaining" 1<>"$3"
         [ -n "$remaining" ] || return 0
         signal=CONT
@@ -94,21 +94,20 @@ end_processes() {
     return 1
 } 2>/dev/null
 
-# ---- The check against late operations ----------------------------------------------------------
+# ---- Rejecting late operations ------------------------------------------------------------------
 #
-# A request can arrive after the controller has given it up and started another node: the kernel
-# retransmits for minutes, and a virtual machine can be suspended. So each request has a deadline on
-# this node's clock, and each operation a number that rises.
+# A request can arrive after the controller has abandoned it and started another node: the kernel retransmits for
+# minutes, and a virtual machine can be suspended. So each request has a deadline on this node's clock, and each
+# operation has an increasing number.
 #
-# An operation is recorded as the empty file SCOPE,NUMBER, in memory. While a request changes
-# something, SCOPE,NUMBER,ID lists its processes. There is no lock that a stop could wait for: each
-# request records itself first and reads the others then, so of two at once at least one sees the
-# other. In the same way, a session that is about to be killed finds the file claimed,ID, and exits
-# before it takes a request of another group.
+# An operation is recorded as the empty file SCOPE,NUMBER, in memory. While a request modifies the node, SCOPE,NUMBER,ID
+# lists its processes. There is no lock that could delay a stop: each request records itself before it reads the other
+# records, so of two concurrent requests at least one sees the other. In the same way, a session that is about to be
+# killed finds the file claimed,ID, and exits before it accepts a request of another group.
 
-# Sets $records to a directory that only this user can write. Fails if there is none. On the local
-# node, batond names its own runtime directory.
-find_records() {
+# Sets $records to a directory that only this user can write, or fails if there is none. On the local node, batond
+# passes its runtime directory in $BATON_RUNTIME.
+find_record_directory() {
     for records in "$BATON_RUNTIME" /run /dev/shm /tmp "$XDG_RUNTIME_DIR"; do
         [ -w "$records" ] || continue
         records=$records/baton-node-$uid
@@ -119,7 +118,7 @@ find_records() {
     return 1
 }
 
-# Records the request, ends what older operations still run, and sets $newest and $status.
+# Records the request, kills the remaining processes of older operations, and sets $newest and $status.
 record_operation() {
     true >>"$records/$scope,$operation,"
     if [ "$changes" = 1 ]; then
@@ -135,7 +134,7 @@ record_operation() {
         [ "$number" -lt "$operation" ] || continue
         known='' claim=$records/claimed,${other##*,}
         [ ! -s "$other" ] || { true >>"$claim"; read -r known <"$other"; }
-        if [ -z "$known" ] || end_processes "${other##*,}" "$known" "$other"; then
+        if [ -z "$known" ] || terminate_processes "${other##*,}" "$known" "$other"; then
             set -- "$@" "$other" "$claim"
         else
             status=blocked survivors=$remaining
@@ -144,19 +143,19 @@ record_operation() {
     [ $# -lt 32 ] || rm -f -- "$@"
 }
 
-# True if the watcher of self-fencing has stopped the group since this request was sent, or the
-# controller does not know of that stop yet. See lua/scripts/watcher/common.sh.
-is_barred() {
+# Succeeds if the self-fencing watcher has stopped the group since this request was sent, or if the controller has not
+# yet seen that stop. See lua/scripts/watcher/common.sh.
+is_self_fenced() {
     set -- "/run/baton-watcher/${scope%@*}"
     [ -e "$1/stopping" ] || { read -r barred <"$1/barred" && [ $((deadline - timeout)) -le "$barred" ]; }
 }
 
-# Fails, with the reason in $status, if the request must not run. Only a start is refused for
-# another operation's sake: a stop never harms. Sets $timeout to the time that is left.
+# Fails, with the reason in $status, if the request must not run. Only a start is refused because of another operation,
+# since a stop is always safe. Sets $timeout to the remaining time.
 admit_request() {
-    [ "$operation" = 0 ] || ! find_records || record_operation
+    [ "$operation" = 0 ] || ! find_record_directory || record_operation
     [ "$starts" = 0 ] || [ "$newest" -le "$operation" ] || status=superseded
-    [ "$changes$starts" != 11 ] || ! is_barred || status=late
+    [ "$changes$starts" != 11 ] || ! is_self_fenced || status=late
     [ "$starts" = 0 ] || [ "$status" = exited ] || return 1
     read_clock
     [ $((deadline - now)) -ge "$timeout" ] || timeout=$((deadline - now))
@@ -167,8 +166,8 @@ admit_request() {
 
 # ---- Commands -----------------------------------------------------------------------------------
 
-# become_command NAME=VALUE… WORD…: replaces this subshell. $variables counts the assignments.
-become_command() {
+# exec_command NAME=VALUE… ARG…: replaces this subshell with the command. $variables is the number of assignments.
+exec_command() {
     trap - TERM
     # shellcheck disable=SC3045  # the option is -x in bash and BusyBox, and -w in dash
     ulimit -S -x "$id" 2>/dev/null || ulimit -S -w "$id" 2>/dev/null
@@ -178,7 +177,7 @@ become_command() {
         prefix=$as_login
         export HOME="$login_home" USER="$SUDO_USER" LOGNAME="$SUDO_USER" XDG_RUNTIME_DIR="/run/user/$SUDO_UID"
     fi
-    # An assignment may overwrite any variable of this script but these.
+    # The request's assignments may overwrite any variable of this script, except those named baton_*.
     baton_count=$variables baton_prefix=$prefix baton_setsid=$setsid baton_times="$term_at $grace"
     baton_reaper=${reaper?} baton_perl=
     [ "$changes$starts" != 11 ] || baton_perl=$perl
@@ -199,8 +198,8 @@ become_command() {
     fi
 }
 
-# Runs beside a command, and ends it at its deadline or when the controller closes stdin (fd 3).
-# Prints the PID of a timer, to which SIGUSR1 means that the command has ended by itself.
+# Runs in parallel with a command, and kills the command at its deadline or when the controller closes stdin (fd 3).
+# Prints the PID of a timer process; SIGUSR1 to that process means that the command has exited.
 supervise_command() {
     run_ms=$((timeout - grace))
     fraction=$((run_ms % 1000 + 1000))
@@ -213,33 +212,33 @@ supervise_command() {
     kill -s KILL $!
     wait $!
     [ $reason -le 128 ] || [ $reason = 137 ] || [ $reason = 143 ] || return 0
-    # Among peers another node may start as soon as this node's batond is gone.
+    # A start gets no grace period after EOF: in peer mode another node may start as soon as this batond is gone.
     [ $reason = 0 ] || [ "$starts" = 0 ] || grace=0
-    end_processes "$id" "$session" "$record"
+    terminate_processes "$id" "$session" "$record"
 }
 
-# Prints the command's stderr, with the exit code in it. Its stdout is fd 4. The command runs in the
+# Runs the command, and prints its stderr followed by its exit code; its stdout goes to fd 4. The command runs in the
 # foreground, because a background job would ignore SIGINT, and so would any daemon that it starts.
-await_command() {
+run_in_foreground() {
     if [ -z "$input" ]; then
-        (become_command "$@" 2>&1 >&4 4>&-) </dev/null
+        (exec_command "$@" 2>&1 >&4 4>&-) </dev/null
     else
-        printf %s "$input" | base64 -d | become_command "$@" 2>&1 >&4 4>&-
+        printf %s "$input" | base64 -d | exec_command "$@" 2>&1 >&4 4>&-
     fi
     printf ' <%s>' "$id:$?"
 }
 
-# A command has ended when all its processes have closed its stdout and stderr. They are pipes of
-# its own, so that nothing of it can write into the answer to a later request.
+# Runs the command until all its processes have closed stdout and stderr. Each command gets new pipes, so that a
+# leftover process can't write into the response to a later request.
 launch_command() {
     trap '' TERM
     read -r timer || return
     echo "$timer"
-    { await_command "$@" 4>&1 >&5 5>&- | cat >&4; } 5>&1
+    { run_in_foreground "$@" 4>&1 >&5 5>&- | cat >&4; } 5>&1
 }
 
-# Sends the end of the command's stderr, and returns its exit code.
-collect_errors() {
+# Sends the last 64 KiB of the command's stderr, and returns the command's exit code.
+forward_stderr() {
     trap '' TERM
     read -r timer
     ! IFS= read -r errors || errors=$errors$NL$(tail -c 65536)
@@ -250,24 +249,24 @@ collect_errors() {
     return "${code%%>*}"
 }
 
-# Only a command that succeeds may leave processes behind, such as the daemon that it has started.
+# Runs a supervised command. Only a successful command may leave processes behind, such as a daemon that it started.
 run_command() {
     term_at=$((now + timeout - grace))
     printf '%sout\n' "$mark"
-    { supervise_command | launch_command "$@" 3<&- | collect_errors; } 3<&0 4>&1 6>&- 7<&- 9>&-
+    { supervise_command | launch_command "$@" 3<&- | forward_stderr; } 3<&0 4>&1 6>&- 7<&- 9>&-
     code=$?
     read_clock
     [ "$now" -lt $term_at ] || status=timeout
     [ "$changes" = 1 ] && [ $code:$status != 0:exited ] || return 0
     known=
     [ -z "$record" ] || read -r known <"$record"
-    end_processes "$id" "$known" "$record" || status=blocked survivors=$remaining record=
+    terminate_processes "$id" "$known" "$record" || status=blocked survivors=$remaining record=
 }
 
-# Supervision costs more than a small probe itself. remote.bounded marks a command that needs none: it
-# runs under `timeout -s KILL`, and prints only errors. $1 has the message for that timeout.
-run_bounded() {
-    errors=$(setsid='' variables=2 && become_command LANG=C "$@" </dev/null 2>&1 6>&- 7<&- 9>&-)
+# Runs a command without supervision, which costs more than a small probe itself. remote.shell_with_timeout marks such
+# commands: they run under `timeout -s KILL` and print only errors. $1 holds the message for a timeout.
+run_unsupervised() {
+    errors=$(setsid='' variables=2 && exec_command LANG=C "$@" </dev/null 2>&1 6>&- 7<&- 9>&-)
     code=$?
     [ $code != 137 ] || errors=${1#*=} code=1
     printf '%serr\n%s' "$mark" "$errors"
@@ -275,10 +274,10 @@ run_bounded() {
 
 # ---- Floating addresses -------------------------------------------------------------------------
 #
-# These functions and keep_token return 0 for yes, 3 for no, and anything else for an error.
+# The address functions and update_token return 0 for yes, 3 for no, and any other code for an error.
 
-# Without perl. Three programs are called arping; Thomas Habets's needs -S, which the others refuse.
-announce_by_tools() {
+# Announces an address without perl. Three programs are named arping; Thomas Habets's needs -S, which the others reject.
+announce_without_perl() {
     for gap in 0.05 0.2 1 3 0; do
         if [ -z "$(ip -o address show dev "$1" to "$2")" ]; then
             :
@@ -295,16 +294,16 @@ announce_by_tools() {
 # Reads lines of "INTERFACE ADDRESS", and announces each address for four seconds.
 run_announcer() {
     { perl -e "${neighbours?}" announce || cat; } | while read -r device ip; do
-        announce_by_tools "$device" "$ip" &
+        announce_without_perl "$device" "$ip" &
     done
 }
 
-# Nobody is served between the removal of an address and its announcement, and the start of the
-# programs would triple that time. So the announcer waits on fd 9, and `ip -batch` on fds 6 and 7.
-# Everything works without them: BusyBox's ip has no -batch.
+# Starts the announcer (fd 9) and `ip -batch` (fds 6 and 7) in advance. Clients are not served between the removal of an
+# address and its announcement, and starting these programs on demand would triple that time. Both helpers are optional:
+# BusyBox's ip has no -batch.
 start_address_helpers() {
     helpers=failed
-    find_records && set -- "$records/$id.9" "$records/$id.6" "$records/$id.7" && mkfifo "$@" || return
+    find_record_directory && set -- "$records/$id.9" "$records/$id.6" "$records/$id.7" && mkfifo "$@" || return
     ({ exec <"$1" >/dev/null && run_announcer; } &)
     exec 9>"$1"
     helpers=started
@@ -316,7 +315,7 @@ start_address_helpers() {
     rm -f "$@"
 }
 
-# Sets $found to the output of `ip -o WORD…`. If the waiting ip complains, a new one is asked.
+# Sets $found to the output of `ip -o ARG…`. If the running `ip -batch` reports an error, a new ip process retries.
 run_ip() {
     found=
     if [ -e "/proc/${ip_pid:-none}/fd/0" ]; then
@@ -333,8 +332,8 @@ run_ip() {
     found=$(ip -o "$@")
 }
 
-# Sets $found to the lines of ip for $address, on any interface and with any prefix length, and
-# $output to the first of those interfaces.
+# Sets $found to the output of ip for $address, on any interface and with any prefix length, and $output to the first of
+# those interfaces.
 find_address() {
     run_ip address show to "$address" || return 1
     output=${found#*: }
@@ -349,10 +348,10 @@ announce_address() {
         (echo "$interface $address" | run_announcer &) >/dev/null 2>&1
     fi
     command -v perl >/dev/null || command -v "$tool" >/dev/null ||
-        echo "perl is not installed: neighbours notice the move late" >&2
+        echo "perl is not installed, so the address can't be announced: other hosts notice the move late" >&2
 }
 
-# address.c gives the reasons for the flags of IPv6. BusyBox's ip does not know them.
+# Adds and announces an address. address.c explains the IPv6 flags, which BusyBox's ip does not support.
 add_address() {
     set -- address add "$cidr" dev "$interface" ${label:+label "$label"}
     find_address
@@ -363,9 +362,9 @@ add_address() {
     announce_address
 }
 
-# delete_from INTERFACE CIDR. Without promote_secondaries, the kernel would delete the other
-# addresses of the subnet too.
-delete_from() {
+# delete_from_interface INTERFACE CIDR: enables promote_secondaries first, because otherwise the kernel would delete the
+# other addresses of the subnet too.
+delete_from_interface() {
     sysctl=/proc/sys/net/ipv4/conf/${1%%:*}/promote_secondaries
     {
         [ "$family" = 6 ] || { read -r value <"$sysctl"; [ "$value" = 1 ]; } || echo 1 >"$sysctl" ||
@@ -374,8 +373,8 @@ delete_from() {
     run_ip address del "$2" dev "$1"
 }
 
-# Without a reset, a client that waits for data would never learn that its connection is dead. The
-# kernel can send the reset only while it has the address. Not every kernel supports this.
+# Resets the TCP connections to $address; otherwise a client that waits for data would never notice the loss. The kernel
+# can send the reset only while it has the address. Not every kernel supports this.
 reset_connections() {
     ss -K -Hnt state connected exclude time-wait src "[$address]" >/dev/null 2>&1
 }
@@ -386,17 +385,17 @@ delete_address() {
         [ $round != 1 ] || reset_connections
         # shellcheck disable=SC2086  # "2: eth0 inet 192.0.2.100/24 scope global"
         set -- $found
-        delete_from "$output" "$4" || break
+        delete_from_interface "$output" "$4" || break
     done
     return 3
 }
 
-# Sets $output to the MAC address of another machine that answers for $address. The exit codes of
-# arping differ, so none is interpreted. The node's own interfaces may answer too.
-check_unique() {
+# Sets $output to the MAC address of another machine that uses $address. Exit codes are ignored, because they differ
+# between versions of arping. Replies from the node's own interfaces are skipped.
+check_address_unique() {
     link=/sys/class/net/${interface%%:*}
     if [ -e "$link" ] && ! { read -r carrier <"$link/carrier" && [ "$carrier" = 1 ]; } 2>/dev/null; then
-        echo "can't ask the neighbours on $interface: it has no carrier" >&2
+        echo "can't check for an address conflict on $interface: it has no carrier" >&2
         return 1
     elif replies=$(perl -e "$neighbours" probe "$interface" "$address" 2>/dev/null); then
         :
@@ -406,7 +405,7 @@ check_unique() {
         replies=$(for option in -0 -D; do arping $option -c 1 -w 1 -I "$interface" "$address"; done 2>/dev/null |
             grep -E '(reply|bytes) from')
     else
-        echo "can't ask the neighbours on $interface: is it up, and is perl installed?" >&2
+        echo "can't check for an address conflict on $interface: is it up, and is perl installed?" >&2
         return 1
     fi
     [ -n "$replies" ] || return 0
@@ -416,8 +415,8 @@ check_unique() {
     done
 }
 
-# If the address is missing, $output says whether the interface is missing too.
-check_present() {
+# Checks whether the node has $address. If the interface is missing too, sets $output to "no interface".
+check_address_present() {
     find_address
     set -- $?
     [ "$1" != 3 ] || [ -d "/proc/sys/net/ipv4/conf/${interface%%:*}" ] ||
@@ -434,18 +433,18 @@ manage_address() {
         return 1
     }
     case $1 in
-    present) check_present ;;
+    present) check_address_present ;;
     announce) find_address && announce_address ;;
     add) add_address ;;
     delete) delete_address ;;
-    unique) check_unique ;;
+    unique) check_address_unique ;;
     *) return 1 ;;
     esac
 }
 
 # ---- The fencing token --------------------------------------------------------------------------
 
-# is_token "EPOCH TOKEN"
+# is_token "EPOCH TOKEN": succeeds if the argument is a well-formed fencing token.
 is_token() {
     set -- "${1%% *}" "${1#* }"
     case $2 in *[!0-9a-f]*) return 1 ;; esac
@@ -461,9 +460,9 @@ read_token() {
     }
 }
 
-# keep_token DIRECTORY NAME ["EPOCH TOKEN"]: reads the token, or replaces an older one durably.
-# Returns 13 if this user lacks the permission: a token that can't be seen is not a missing one.
-keep_token() {
+# update_token DIRECTORY NAME ["EPOCH TOKEN"]: reads the fencing token, or durably replaces an older token. Returns 13
+# if this user lacks permission, because an unreadable token must not be treated as missing.
+update_token() {
     file=$1/$2 existing=$1/$2
     until [ -e "${existing:-/}" ] || [ "$existing" = "${existing%/*}" ]; do existing=${existing%/*}; done
     if [ ! -r "${existing:=/}" ] || { [ -n "$3" ] && [ ! -w "$existing" ]; }; then
@@ -485,12 +484,12 @@ keep_token() {
     [ "$output" = "$3" ] || return 3
 }
 
-# ---- The fingerprint ----------------------------------------------------------------------------
+# ---- The fingerprint of the node's state, for the status cache ----------------------------------
 
-# Sets $output to a number that changes when systemd starts or ends a unit (each has a link in units/)
-# or is reloaded, and every five minutes.
-read_generation() {
-    [ -d /run/systemd/units ] && find_records || return
+# Sets $output to a number that changes when systemd starts or stops a unit (each has a link in units/) or is reloaded,
+# and every five minutes.
+read_systemd_generation() {
+    [ -d /run/systemd/units ] && find_record_directory || return
     file=$records/generation
     # shellcheck disable=SC3013  # all three shells have -ot
     [ /run/systemd/units -ot "$file" ] && [ /run/systemd -ot "$file" ] && read -r output expiry <"$file" &&
@@ -508,22 +507,22 @@ read_listeners() {
     listeners=$(ss -Hltn) && listed_for="$1 $sockets $sockets6"
 }
 
-# add_address_state ADDRESS INTERFACE: appends to $output. A restricted key allows any fingerprint, so
-# nothing but an address may reach `ip -batch`.
+# add_address_state ADDRESS INTERFACE: appends the address's state to $output. A restricted key allows any fingerprint
+# request, so the arguments are validated before they reach `ip -batch`.
 add_address_state() {
     case $1 in '' | *[!0-9a-fA-F.:]*) return 1 ;; esac
     case $2 in */*) return 1 ;; esac
     [ -n "$helpers" ] || start_address_helpers
     address=$1 interface=$2 before=$output
-    check_present
+    check_address_present
     case $? in 0 | 3) output="$before ip=$output" ;; *) return 1 ;; esac
 }
 
-# read_fingerprint [pid=N | port=N | ip=ADDRESS@INTERFACE]…: the built-in command baton:fingerprint,
-# for status_cache.lua. $output changes with the generation, when one of the processes ends, and when a
-# listener, an address or its interface comes or goes. On an idle node this starts no process.
+# read_fingerprint [pid=N | port=N | ip=ADDRESS@INTERFACE]…: implements the built-in command baton:fingerprint for
+# status_cache.lua. $output changes with the systemd generation, when one of the processes exits, and when a listener,
+# an address or its interface appears or disappears. On an idle node this function starts no process.
 read_fingerprint() {
-    read_generation || return
+    read_systemd_generation || return
     case $* in *port=*) read_listeners "$output" || return ;; esac
     for word; do
         number=${word#*=} rest=$listeners
@@ -540,12 +539,12 @@ read_fingerprint() {
     done
 }
 
-# ---- The lease of self-fencing ------------------------------------------------------------------
+# ---- The self-fencing lease ---------------------------------------------------------------------
 
-# renew_lease GRANT STAMP: the built-in command baton:renew. It starts no process, because a node
-# that is overloaded must not lose its lease. STAMP is from an earlier report, so a request that
-# arrives late extends nothing. GRANT may be newer than the watcher's, which is armed with it later.
-# lua/scripts/watcher/common.sh describes the files and the report.
+# renew_lease GRANT STAMP: implements the built-in command baton:renew. It starts no process, because an overloaded node
+# must not lose its lease. STAMP is a timestamp from an earlier report, so a delayed request does not extend the lease.
+# GRANT may be newer than the watcher's grant, because the watcher is armed later. lua/scripts/watcher/common.sh
+# describes the files and the report.
 renew_lease() {
     is_number "$1" && is_number "$2" || return
     state=/run/baton-watcher/${scope%@*} stamp=$(($2 - 1000000000000000)) output=none word=armed
@@ -561,7 +560,7 @@ renew_lease() {
 
 # ---- Requests -----------------------------------------------------------------------------------
 
-# At most 18 digits, which every shell can compare.
+# Succeeds for a decimal number of at most 18 digits, which every shell can compare.
 is_number() {
     case $1 in '' | 0?* | *[!0-9]* | ???????????????????*) return 1 ;; esac
 }
@@ -574,14 +573,14 @@ read_header() {
     case $scope in '' | *[/,]*) return 1 ;; esac
     header=" $id $verb $scope $operation $changes $starts $deadline $timeout $grace $input_length$NL"
     length=$((1$length - 100000000 - ${#header}))
-    # The limit rises faster than the numbers, so nobody can send one that can't be exceeded.
+    # The limit on operation numbers rises faster than real numbers do, so any accepted number can later be exceeded.
     read_clock
     [ ${#id} = 18 ] && [ "$operation" -le $((100000000000000000 + 1000 * now)) ] || return
     mark="#baton:$id " status=exited code=0 newest=0 output='' record='' survivors=''
 }
 
-# Sets $fields to the lines after the header, including "end". A shell reads byte by byte, so for a
-# script it is faster to start head. BusyBox's head would consume the input that follows.
+# Sets $fields to the lines after the header, including "end". A shell reads byte by byte, so head is faster for a long
+# request. head is not used if input follows, because BusyBox's head would consume that input.
 read_fields() {
     fields='' line=''
     if [ "$length" -gt 2000 ] && [ "$input_length" = 0 ]; then
@@ -595,9 +594,8 @@ read_fields() {
     done
 }
 
-# Reads and answers one request. Fails at the end of stdin; a request that is cut off never runs.
-# $summary is the request as the list $baton_allowed has it: without the values of secrets and tokens,
-# and of random numbers, which have 16 digits or more.
+# Reads one request and sends the response. Fails at EOF; a truncated request never runs. $summary is the request in the
+# format of the allowlist $baton_allowed: without the values of secrets, tokens and random numbers (16 digits or more).
 serve_request() {
     read_header && read_fields || return
     summary="$verb $scope" variables=0 as_root=0 input='' key=none value='' text='' IFS=$NL
@@ -626,17 +624,17 @@ serve_request() {
     if [ "$verb $1" = 'run baton:fingerprint' ]; then
         shift
         read_fingerprint "$@" </dev/null || code=1
-    elif [ -n "$baton_allowed" ] && ! is_allowed; then
+    elif [ -n "$baton_allowed" ] && ! is_request_allowed; then
         status=forbidden
     elif admit_request; then
         dispatch_request "$@"
     fi
     [ -z "$record" ] || true >"$record"
     [ ! -e "$records/claimed,$id" ] || return
-    send_answer
+    send_response
 }
 
-is_allowed() {
+is_request_allowed() {
     case $input in *"$NL"*) return 1 ;; esac
     case $baton_allowed in *"$NL$NL$summary${NL}end $input$NL$NL"*) return 0 ;; esac
     printf 'refused: %.500s\n' "$summary" | logger -t baton-node
@@ -646,7 +644,7 @@ is_allowed() {
 dispatch_request() {
     [ "$verb" != run ] || {
         case $changes:$variables:$1 in
-        0:1:BATON_TIMEOUT_MESSAGE=*) run_bounded "$@" ;;
+        0:1:BATON_TIMEOUT_MESSAGE=*) run_unsupervised "$@" ;;
         0:0:baton:renew) renew_lease "$2" "$3" || code=1 ;;
         *) run_command "$@" ;;
         esac
@@ -656,28 +654,28 @@ dispatch_request() {
     printf '%serr\n' "$mark"
     case $verb in
     address) manage_address "$@" ;;
-    token) keep_token "$@" ;;
+    token) update_token "$@" ;;
     *) false ;;
     esac </dev/null 2>&1
     code=$?
 }
 
-send_answer() {
+send_response() {
     [ -z "$survivors" ] || printf '%serr\n\nPID %s\n' "$mark" "${survivors%%:*}"
     read_clock
     printf '%sout\n%s%send %s %s %s %s\n' "$mark" "$output" "$mark" "$status" "$code" "$now" "$newest"
 }
 
-# Under sudo, a command that does not ask for root runs as the user who has logged in. BusyBox's
-# setpriv can't change the user.
-prepare_login() {
+# Prepares to run commands that do not request root as the user who invoked sudo. Falls back to `sudo -u`, because
+# BusyBox's setpriv can't change the user.
+prepare_login_user() {
     as_login="$(command -v setpriv) --reuid $SUDO_UID --regid $SUDO_GID --init-groups"
     $as_login true 2>/dev/null || as_login="$(command -v sudo) -n -E -u #$SUDO_UID"
     login_home=$PWD
 }
 
-# A forced command is sent the script all the same, and skips it.
-enter_restricted() {
+# Starts the session as an SSH forced command. batond sends the script on stdin in this case too, so it is skipped.
+start_forced_command() {
     case $1:$SSH_ORIGINAL_COMMAND in
     sudo:* | :*' baton-node') ;;
     :*' baton-node sudo '*) exec sudo -n "$0" sudo "$SSH_CONNECTION" ;;
@@ -687,22 +685,22 @@ enter_restricted() {
 }
 
 main() {
-    # Commands print English and decimal points. The script itself handles bytes.
+    # Commands run in the C locale, for English messages and decimal points. The script itself handles bytes.
     unset LANGUAGE LC_ALL LC_COLLATE LC_CTYPE LC_MESSAGES LC_NUMERIC LC_TIME
     export LANG=C PATH="$PATH:/usr/sbin:/sbin"
     line='' listed_for='' as_login='' helpers='' ip_pid=''
     [ "$1" != baton-node ] || shift
-    [ -z "${baton_allowed:=}" ] || enter_restricted "$1"
+    [ -z "${baton_allowed:=}" ] || start_forced_command "$1"
     for tool in awk base64 cat grep head id setsid sleep tail xargs; do
         command -v $tool >/dev/null || { echo "$tool is not installed" >&2 && exit 127; }
     done
     uid=$(id -u) setsid=$(command -v setsid) perl=$(command -v perl)
     [ "$1" != sudo ] || export SSH_CONNECTION="$2"
-    [ "$1" != sudo ] || [ "$SUDO_UID" = 0 ] || prepare_login
+    [ "$1" != sudo ] || [ "$SUDO_UID" = 0 ] || prepare_login_user
     identify_process
     session=$process
     mark="#baton"":0 " status=exited code=$PROTOCOL newest=0 output='' survivors=''
-    send_answer
+    send_response
     exec 2>/dev/null
     while serve_request; do :; done
     exit 0

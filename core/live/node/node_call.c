@@ -1,5 +1,5 @@
-/* The kind of request that a node's script carries out: a command, a floating address, or the
- * fencing token. This file turns the script's answer into the world's result. */
+/* Handles the requests that a node's script executes: commands, floating addresses and the fencing
+ * token. Converts the script's response into a struct world_result. */
 #include "base/text.h"
 #include "live/exec/child.h"
 #include "live/node/node_request.h"
@@ -17,18 +17,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ERRORS_MIN     16384 /* bytes of stderr that are kept; CLIXML is wordy */
-#define BUILTIN_MAX    256   /* bytes of output for an address or a token */
+#define ERRORS_MIN     16384 /* minimum bytes of stderr to keep; CLIXML is verbose */
+#define BUILTIN_MAX    256   /* maximum output of an address or fencing token request, in bytes */
 #define SHARE_RETRY_US 50000
 
-/* `baton resume` goes on from the highest epoch that a node reports. No node may use that to take
- * the epoch out of the range that the others accept. */
+/* Maximum amount by which a node's epoch may exceed the controller's. `baton resume` continues from
+ * the highest reported epoch, so a node could otherwise push it beyond what other nodes accept. */
 #define EPOCH_LEAD_MAX INT64_C(1000000000)
 
-/* Exit codes of the scripts. */
+/* Exit codes of node.sh and node.ps1. */
 #define CODE_NO     3
 #define CODE_DENIED 13
-#define CODE_SIGNAL 128 /* a shell adds the number of the signal */
+#define CODE_SIGNAL 128 /* a shell exits with this plus the signal number */
 
 struct node_call {
     struct live_request head;
@@ -36,18 +36,18 @@ struct node_call {
     enum world_kind kind;
     bool windows, can_sudo;
     char **secrets;
-    int64_t epoch; /* the controller's own, in a request for the token */
+    int64_t epoch; /* the controller's epoch, for a fencing token request */
     struct {
         enum world_address_op op;
         char ip[INET6_ADDRSTRLEN], interface[IF_NAMESIZE];
     } address;
-    struct {                          /* Windows does not pass a login on to a share */
-        char *path, *user, *password; /* NULL: not used, or not configured */
-        struct lockout_try attempt;
+    struct {                          /* separate share login; Windows does not delegate logins */
+        char *path, *user, *password; /* NULL if unused or not configured */
+        struct lockout_attempt attempt;
         bool attempting;
         struct event *retry;
     } share;
-    char last_line[256]; /* of stderr */
+    char last_line[256]; /* last line of the command's stderr */
     char detail[512];
 };
 
@@ -61,34 +61,33 @@ __attribute__((format(printf, 2, 3))) static void set_detail(
     va_end(args);
 }
 
-static const char *colon_before(const char *text)
+static const char *colon_if_nonempty(const char *text)
 {
     return text[0] != '\0' ? ": " : "";
 }
 
-/* ---- Results ---- */
-
-static void copy_output(
-    struct node_call *call, struct frame_answer *answer, struct world_result *result)
+static void copy_redacted_output(
+    struct node_call *call, struct frame_response *response, struct world_result *result)
 {
     if (call->windows) {
-        wsman_clixml_replace(&answer->err.text, &answer->err.len);
+        wsman_convert_clixml_in_place(&response->err.text, &response->err.len);
     }
-    if (call->share.password != NULL && answer->err.len > 0) {
-        secret_blot(answer->err.text, answer->err.len, call->share.password);
+    if (call->share.password != NULL && response->err.len > 0) {
+        secret_redact(response->err.text, response->err.len, call->share.password);
     }
-    secrets_blot(call->secrets, answer->out.text, answer->out.len);
-    secrets_blot(call->secrets, answer->err.text, answer->err.len);
-    child_last_line(answer->err.text, answer->err.len, call->last_line, sizeof call->last_line);
-    result->out = answer->out.len > 0 ? answer->out.text : "";
-    result->out_len = answer->out.len;
-    result->err = answer->err.text;
-    result->err_len = answer->err.len;
-    result->cut = answer->cut;
+    secrets_redact(call->secrets, response->out.text, response->out.len);
+    secrets_redact(call->secrets, response->err.text, response->err.len);
+    child_copy_last_line(
+        response->err.text, response->err.len, call->last_line, sizeof call->last_line);
+    result->out = response->out.len > 0 ? response->out.text : "";
+    result->out_len = response->out.len;
+    result->err = response->err.text;
+    result->err_len = response->err.len;
+    result->truncated = response->truncated;
 }
 
-/* A command that could not be run, or was killed, has given no answer. */
-static enum world_outcome judge_command(struct node_call *call, int code)
+/* Maps an exit code to an outcome, which is unknown if the command was not run or was killed. */
+static enum world_outcome interpret_exit_code(struct node_call *call, int code)
 {
     int signal = code - CODE_SIGNAL;
 
@@ -99,43 +98,46 @@ static enum world_outcome judge_command(struct node_call *call, int code)
     if (code == 0 && call->job.new_login) {
         set_detail(call, "%s", call->job.login);
     } else {
-        set_detail(call, "exit %d%s%s", code, colon_before(call->last_line), call->last_line);
+        set_detail(call, "exit %d%s%s", code, colon_if_nonempty(call->last_line), call->last_line);
     }
     return code == 0                                    ? WORLD_OK
            : !call->windows && CHILD_CODE_NOT_RUN(code) ? WORLD_UNKNOWN
                                                         : WORLD_FAIL;
 }
 
-/* The output is an interface, or the MAC address of another machine. */
-static enum world_outcome judge_address(struct node_call *call, const struct world_result *result)
+/* Converts a node's response to a floating address request, whose output is an interface or another
+ * host's MAC address, into a result. */
+static enum world_outcome interpret_floating_ip_result(
+    struct node_call *call, const struct world_result *result)
 {
     const char *ip = call->address.ip, *node = call->job.node, *error = call->last_line;
     enum world_address_op op = call->address.op;
     bool yes = result->code == 0;
     char name[32];
 
-    child_last_line(result->out, result->out_len, name, sizeof name);
+    child_copy_last_line(result->out, result->out_len, name, sizeof name);
     if (!yes && result->code != CODE_NO) {
-        set_detail(call, "can't check %s on %s%s%s", ip, node, colon_before(error), error);
+        set_detail(call, "can't check %s on %s%s%s", ip, node, colon_if_nonempty(error), error);
         return WORLD_UNKNOWN;
     }
     if (op == WORLD_ADDRESS_UNIQUE) {
         set_detail(call, "%s answers for %s", yes ? "no other machine" : name, ip);
     } else if (op == WORLD_ADDRESS_DELETE) {
         set_detail(
-            call, "%s is %s on %s%s%s", ip, yes ? "not" : "still", node, colon_before(error),
+            call, "%s is %s on %s%s%s", ip, yes ? "not" : "still", node, colon_if_nonempty(error),
             error);
     } else if (op == WORLD_ADDRESS_PRESENT) {
         set_detail(call, "%s is %s%s on %s", ip, yes ? "on " : "not", name, node);
     } else {
         set_detail(
             call, "%s is %s on %s on %s%s%s", ip, yes ? "announced" : "not",
-            yes ? name : call->address.interface, node, colon_before(error), error);
+            yes ? name : call->address.interface, node, colon_if_nonempty(error), error);
     }
     return yes ? WORLD_OK : WORLD_FAIL;
 }
 
-static enum world_outcome judge_token(struct node_call *call, struct world_result *result)
+static enum world_outcome interpret_fencing_token_result(
+    struct node_call *call, struct world_result *result)
 {
     struct world_fencing_token *token = &result->fencing_token;
     bool answered = result->code == 0 || result->code == CODE_NO;
@@ -146,7 +148,7 @@ static enum world_outcome judge_token(struct node_call *call, struct world_resul
     if (!answered || end == 0 || result->out[end] != '\0' || token->epoch < 0 ||
         token->epoch > call->epoch + EPOCH_LEAD_MAX) {
         set_detail(
-            call, "%s: the fencing token can't be kept: %s", call->job.node,
+            call, "%s: can't read or write the fencing token: %s", call->job.node,
             answered ? "the file holds no valid fencing token" : call->last_line);
         return WORLD_UNKNOWN;
     }
@@ -155,12 +157,14 @@ static enum world_outcome judge_token(struct node_call *call, struct world_resul
         return WORLD_OK;
     }
     set_detail(
-        call, "%s was given epoch %" PRId64 " by somebody else", call->job.node, token->epoch);
+        call, "%s has a fencing token with epoch %" PRId64 " from another controller",
+        call->job.node, token->epoch);
     return WORLD_FAIL;
 }
 
-/* The request fails as its script would have, so that a policy sees the same on all nodes. */
-static void fail_at_share(struct node_call *call, bool remembered, struct world_result *result)
+/* Reports a rejected share login as a script failure, so that policies need no special case. */
+static void report_share_login_denied(
+    struct node_call *call, bool remembered, struct world_result *result)
 {
     if (call->share.user == NULL) {
         set_detail(
@@ -174,7 +178,7 @@ static void fail_at_share(struct node_call *call, bool remembered, struct world_
             "%.100s refuses the account %.64s from %s: correct user= of <share>, or its <secret>. "
             "%s",
             call->share.path, call->share.user, call->job.node,
-            lockout_advice(live_lockout(call->head.live), remembered));
+            lockout_get_password_retry_hint(call->head.live->lockout, remembered));
     }
     *result =
         (struct world_result){.outcome = call->share.path != NULL ? WORLD_FAIL : WORLD_UNKNOWN,
@@ -184,21 +188,23 @@ static void fail_at_share(struct node_call *call, bool remembered, struct world_
                               .err_len = strlen(call->detail)};
 }
 
-static void judge_answer(
-    struct node_call *call, const struct frame_answer *answer, struct world_result *result)
+static void interpret_response(
+    struct node_call *call, const struct frame_response *response, struct world_result *result)
 {
-    switch (answer->status) {
+    switch (response->status) {
     case FRAME_EXITED:
-        result->code = answer->code;
-        result->outcome = call->kind == WORLD_EXEC      ? judge_command(call, answer->code)
-                          : call->kind == WORLD_ADDRESS ? judge_address(call, result)
-                                                        : judge_token(call, result);
+        result->code = response->code;
+        result->outcome = call->kind == WORLD_EXEC ? interpret_exit_code(call, response->code)
+                          : call->kind == WORLD_ADDRESS
+                              ? interpret_floating_ip_result(call, result)
+                              : interpret_fencing_token_result(call, result);
         break;
     case FRAME_TIMEOUT:
         result->terminated = true;
         set_detail(
             call, "timed out after %.6g s: the command was terminated%s%s",
-            (double)call->head.timeout_ms / 1000, colon_before(call->last_line), call->last_line);
+            (double)call->head.timeout_ms / 1000, colon_if_nonempty(call->last_line),
+            call->last_line);
         break;
     case FRAME_LATE:
         set_detail(call, WORLD_LATE);
@@ -209,8 +215,8 @@ static void judge_answer(
     case FRAME_BLOCKED:
         set_detail(
             call,
-            "a command that was given up still runs on %s (%s) and can't be killed: end it there. "
-            "If it uses sudo, set sudo=\"true\"",
+            "an abandoned command is still running on %s (%s) and can't be killed: stop it "
+            "manually. If it uses sudo, set sudo=\"true\"",
             call->job.node, call->last_line);
         break;
     case FRAME_FORBIDDEN:
@@ -220,85 +226,85 @@ static void judge_answer(
         break;
     case FRAME_SHARE_DENIED:
     case FRAME_SHARE_REFUSED:
-        fail_at_share(call, false, result);
+        report_share_login_denied(call, false, result);
         break;
     }
 }
 
-/* ---- The request ---- */
-
-static void end_share_attempt(struct node_call *call, enum lockout_answer answer)
+static void record_share_login_result(struct node_call *call, enum lockout_answer response)
 {
     if (call->share.attempting) {
-        lockout_end(live_lockout(call->head.live), &call->share.attempt, answer);
+        lockout_record_login_result(call->head.live->lockout, &call->share.attempt, response);
     }
     call->share.attempting = false;
 }
 
-/* A password for the share is sent only as often as lockout.h allows. */
-static void submit_call(struct node_call *call)
+/* Queues the request on a session to the node. Logins to a Windows share are rate-limited. */
+static void submit_request_to_node(struct node_call *call)
 {
     struct live *live = call->head.live;
-    const struct config_node *node = live_node(live, call->job.group, call->job.node);
+    const struct config_node *node = live_find_node_config(live, call->job.group, call->job.node);
     enum lockout_verdict verdict = LOCKOUT_GO;
     struct world_result result;
 
     if (node == NULL || node->transport == CONFIG_PEER ||
         config_node_is_windows(node) != call->windows) {
-        live_request_say(&call->head, WORLD_UNKNOWN, -1, "not run: a reload has changed the node");
+        live_request_end_printf(
+            &call->head, WORLD_UNKNOWN, -1,
+            "not run: a reload has changed the node's configuration");
         return;
     }
     if (call->share.user != NULL) {
-        call->share.attempt = lockout_try(
-            LOCKOUT_SHARE, call->share.user, call->share.password, node->name, live_wall_ms(live));
-        verdict = lockout_begin(live_lockout(live), &call->share.attempt);
+        call->share.attempt = lockout_make_attempt_record(
+            LOCKOUT_SHARE, call->share.user, call->share.password, node->name, live_wall_ms());
+        verdict = lockout_check_and_record_attempt(live->lockout, &call->share.attempt);
         call->share.attempting = verdict == LOCKOUT_GO;
     }
     if (verdict == LOCKOUT_GO) {
-        session_submit(live_sessions(live), node, &call->job);
+        session_enqueue_job(live->sessions, node, &call->job);
     } else if (verdict == LOCKOUT_WAIT) {
         event_add(call->share.retry, &(struct timeval){0, SHARE_RETRY_US});
     } else {
-        fail_at_share(call, true, &result);
+        report_share_login_denied(call, true, &result);
         live_request_end(&call->head, &result);
     }
 }
 
-static void on_share_retry(evutil_socket_t fd, short what, void *arg)
+static void on_share_login_retry_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    submit_call(arg);
+    submit_request_to_node(arg);
 }
 
-static void on_job_done(struct session_job *job, struct frame_answer *answer, const char *error)
+static void on_job_done(struct session_job *job, struct frame_response *response, const char *error)
 {
     struct node_call *call = (struct node_call *)((char *)job - offsetof(struct node_call, job));
     struct world_result result = {.outcome = WORLD_UNKNOWN, .code = -1, .detail = call->detail};
 
-    if (answer != NULL) {
-        copy_output(call, answer, &result);
+    if (response != NULL) {
+        copy_redacted_output(call, response, &result);
     }
-    if (answer != NULL && error == NULL) {
-        judge_answer(call, answer, &result);
-        end_share_attempt(
-            call, answer->status == FRAME_SHARE_REFUSED ? LOCKOUT_REFUSED
-                  : result.outcome == WORLD_OK          ? LOCKOUT_ACCEPTED
-                                                        : LOCKOUT_UNANSWERED);
-    } else if (call->detail[0] == '\0') { /* else the error of the attempt without sudo stays */
+    if (response != NULL && error == NULL) {
+        interpret_response(call, response, &result);
+        record_share_login_result(
+            call, response->status == FRAME_SHARE_REFUSED ? LOCKOUT_REFUSED
+                  : result.outcome == WORLD_OK            ? LOCKOUT_ACCEPTED
+                                                          : LOCKOUT_UNANSWERED);
+    } else if (call->detail[0] == '\0') { /* keep the error from the attempt without sudo */
         result.detail = error;
     }
-    /* The tokens' directory is root's, also where the group's own commands need no sudo. */
+    /* Retry with sudo: root owns the fencing token's directory, even if the group needs no sudo. */
     if (call->kind == WORLD_FENCING_TOKEN && result.code == CODE_DENIED && call->can_sudo &&
         !job->sudo) {
         job->sudo = true;
-        submit_call(call);
+        submit_request_to_node(call);
     } else {
         live_request_end(&call->head, &result);
     }
 }
 
-static bool add_share_login(
+static bool add_share_credentials_to_request(
     struct node_call *call, const struct config_group *group, char *why, size_t why_size)
 {
     struct live *live = call->head.live;
@@ -309,9 +315,9 @@ static bool add_share_login(
     }
     call->share.user = strdup(group->share_user);
     call->share.password = calloc(1, SECRET_MAX + 1);
-    call->share.retry = evtimer_new(live_base(live), on_share_retry, call);
-    if (!secret_read(live_config(live), group->share_secret, call->share.password, why, why_size)) {
-        live_request_say(&call->head, WORLD_FAIL, 1, "%s", why);
+    call->share.retry = evtimer_new(live->base, on_share_login_retry_timer, call);
+    if (!secret_read(live->config, group->share_secret, call->share.password, why, why_size)) {
+        live_request_end_printf(&call->head, WORLD_FAIL, 1, "%s", why);
         return false;
     }
     frame_add_field(&call->job.request, "user", call->share.user);
@@ -319,7 +325,7 @@ static bool add_share_login(
     return true;
 }
 
-static bool prepare_command(
+static bool set_job_options_and_read_secrets(
     struct node_call *call, const struct config_group *group, const struct world_request *wanted,
     char *why, size_t why_size)
 {
@@ -327,23 +333,23 @@ static bool prepare_command(
 
     job->out_max = wanted->u.exec.output_max;
     job->err_max = job->out_max > ERRORS_MIN ? job->out_max : ERRORS_MIN;
-    job->on_stdout = wanted->u.exec.heard;
-    job->arg = wanted->u.exec.heard_arg;
+    job->on_stdout = wanted->u.exec.on_output;
+    job->arg = wanted->u.exec.output_arg;
     job->new_login = wanted->u.exec.fresh;
     job->urgent = job->urgent || job->new_login || wanted->u.exec.urgent;
-    call->secrets = secrets_read(live_config(call->head.live), wanted, why, why_size);
+    call->secrets = secrets_read(call->head.live->config, wanted, why, why_size);
     return call->secrets != NULL &&
            (!call->windows || !wanted->u.exec.share || group->share == NULL ||
-            add_share_login(call, group, why, why_size));
+            add_share_credentials_to_request(call, group, why, why_size));
 }
 
 static bool node_call_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct node_call *call = (struct node_call *)request;
-    const struct config *config = live_config(request->live);
+    const struct config *config = request->live->config;
     const struct config_group *group = config_find_group(config, wanted->group);
-    const struct config_node *node = config_find_node(group, world_node(wanted));
+    const struct config_node *node = config_find_node(group, world_request_target_node(wanted));
     struct baton_error error;
 
     call->kind = wanted->kind;
@@ -352,9 +358,9 @@ static bool node_call_start(
     call->job = (struct session_job){
         .began_ms = request->began_us / 1000,
         .timeout_ms = request->timeout_ms,
-        .operation_ms = wanted->order,
+        .operation_ms = wanted->operation_ms,
         .sudo = node_request_uses_sudo(group, node, wanted),
-        .ssh_user = wanted->login.user != NULL ? strdup(wanted->login.user) : NULL,
+        .ssh_user = util_strdup_or_null(wanted->login.user),
         .urgent = wanted->acts,
         .out_max = BUILTIN_MAX,
         .err_max = ERRORS_MIN,
@@ -371,28 +377,28 @@ static bool node_call_start(
     } else if (wanted->kind == WORLD_FENCING_TOKEN) {
         call->epoch = wanted->u.fencing_token.epoch;
         call->job.urgent = wanted->u.fencing_token.op != WORLD_FENCING_TOKEN_READ;
-    } else if (!prepare_command(call, group, wanted, why, why_size)) {
+    } else if (!set_job_options_and_read_secrets(call, group, wanted, why, why_size)) {
         return false;
     }
     if (node_request_build(config, wanted, call->secrets, &call->job.request, &error) != BATON_OK) {
         snprintf(why, why_size, "%s", error.text);
         return false;
     }
-    submit_call(call);
+    submit_request_to_node(call);
     return true;
 }
 
-static void node_call_at_deadline(struct live_request *request, struct world_result *result)
+static void on_node_call_timeout(struct live_request *request, struct world_result *result)
 {
     struct node_call *call = (struct node_call *)request;
-    struct frame_answer *answer = session_peek(&call->job);
-    const char *wait = session_explain_wait(&call->job);
+    struct frame_response *response = session_peek_response(&call->job);
+    const char *wait = session_get_wait_reason(&call->job);
 
-    if (answer != NULL) {
-        copy_output(call, answer, result);
+    if (response != NULL) {
+        copy_redacted_output(call, response, result);
     } else if (wait != NULL) {
         set_detail(
-            call, "timed out after %.6g s, without a session: %s",
+            call, "timed out after %.6g s, waiting for a session: %s",
             (double)request->timeout_ms / 1000, wait);
         result->detail = call->detail;
     }
@@ -402,17 +408,17 @@ static void node_call_stop(struct live_request *request)
 {
     struct node_call *call = (struct node_call *)request;
 
-    session_cancel(&call->job);
-    end_share_attempt(call, LOCKOUT_UNANSWERED);
+    session_cancel_job(&call->job);
+    record_share_login_result(call, LOCKOUT_UNANSWERED);
     if (call->share.retry != NULL) {
         event_free(call->share.retry);
     }
     free(call->job.ssh_user);
     free(call->share.path);
     free(call->share.user);
-    frame_wipe(call->share.password);
-    frame_wipe(call->job.request.fields);
-    frame_wipe(call->job.request.input);
+    frame_wipe_and_free_string(call->share.password);
+    frame_wipe_and_free_string(call->job.request.fields);
+    frame_wipe_and_free_string(call->job.request.input);
     secrets_free(call->secrets);
 }
 
@@ -422,5 +428,5 @@ const struct live_kind live_kind_node = {
     .stop = node_call_stop,
     .on_deadline = WORLD_UNKNOWN,
     .observes = true,
-    .at_deadline = node_call_at_deadline,
+    .at_deadline = on_node_call_timeout,
 };

@@ -11,25 +11,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define INPUT_MAX (32 << 20) /* bytes; a request's length has 8 digits */
+#define INPUT_MAX (32 << 20) /* maximum stdin bytes, so that the request's length fits 8 digits */
 
-static void add_assignment(
+static void add_name_value_field(
     struct frame_request *out, const char *key, const char *name, const char *value)
 {
-    char *assignment = text_format("%s=%s", name, value);
+    char *assignment = text_format_alloc("%s=%s", name, value);
 
     frame_add_field(out, key, assignment);
-    frame_wipe(assignment);
+    frame_wipe_and_free_string(assignment);
 }
 
-static bool begins_with(const char *const *argv, const char *first, const char *second)
+static bool argv_starts_with(const char *const *argv, const char *first, const char *second)
 {
     return strcmp(argv[0], first) == 0 && argv[1] != NULL && strcmp(argv[1], second) == 0 &&
            argv[2] != NULL;
 }
 
-/* The session's own PowerShell runs { "powershell.exe", "-Command", SCRIPT }, and cmd.exe any other
- * command. */
+/* Adds a Windows command to the request. The session's own PowerShell runs { "powershell.exe",
+ * "-Command", SCRIPT }, and cmd.exe runs any other command. */
 static enum baton_err build_windows_command(
     const struct config_group *group, const struct world_request *wanted, struct frame_request *out,
     struct baton_error *error)
@@ -41,9 +41,9 @@ static enum baton_err build_windows_command(
     if (wanted->u.exec.share && group->share != NULL) {
         frame_add_field(out, "share", group->share);
     }
-    if (begins_with(argv, "powershell.exe", "-Command") && argv[3] == NULL) {
+    if (argv_starts_with(argv, "powershell.exe", "-Command") && argv[3] == NULL) {
         frame_add_field(out, "script", argv[2]);
-    } else if ((err = wsman_line(argv, &line, error)) == BATON_OK) {
+    } else if ((err = wsman_format_command_line(argv, &line, error)) == BATON_OK) {
         frame_add_field(out, "line", line);
     }
     free(line);
@@ -58,7 +58,7 @@ bool node_request_uses_sudo(
                                       : config_uses_sudo(group, node);
 }
 
-static enum baton_err build_command(
+static enum baton_err add_command_fields_to_request(
     const struct config_group *group, const struct config_node *node,
     const struct world_request *wanted, char *const *secrets, struct frame_request *out,
     struct baton_error *error)
@@ -69,20 +69,20 @@ static enum baton_err build_command(
         return baton_fail(error, BATON_LIMIT, "the input is longer than 32 MiB: send it in parts");
     }
     out->verb = "run";
-    out->changes = wanted->acts && wanted->u.exec.asks == NULL;
+    out->changes = wanted->acts && wanted->u.exec.query == NULL;
     out->input = base64_encode(wanted->u.exec.input, wanted->u.exec.input_len);
     for (int i = 0; i < wanted->u.exec.n_env; i++) {
-        add_assignment(out, "env", wanted->u.exec.env[i].name, wanted->u.exec.env[i].value);
+        add_name_value_field(out, "env", wanted->u.exec.env[i].name, wanted->u.exec.env[i].value);
     }
     for (int i = 0; i < wanted->u.exec.n_secrets; i++) {
-        add_assignment(
+        add_name_value_field(
             out, "secret", wanted->u.exec.secret[i].name, secrets != NULL ? secrets[i] : "");
     }
     if (config_node_is_windows(node)) {
         return build_windows_command(group, wanted, out, error);
     }
-    /* The session runs under sudo already. */
-    if (node_request_uses_sudo(group, node, wanted) && begins_with(argv, "sudo", "-n") &&
+    /* Drop a leading "sudo -n", because the session already runs under sudo. */
+    if (node_request_uses_sudo(group, node, wanted) && argv_starts_with(argv, "sudo", "-n") &&
         argv[2][0] != '-' && strchr(argv[2], '=') == NULL) {
         frame_add_field(out, "user", "root");
         argv += 2;
@@ -111,7 +111,7 @@ static bool is_interface_name(const char *name)
     return len > 0 && len < IF_NAMESIZE && name[len] == '\0';
 }
 
-static enum baton_err build_address(
+static enum baton_err build_address_request(
     const struct config_node *node, const struct world_request *wanted, struct frame_request *out,
     struct baton_error *error)
 {
@@ -127,7 +127,7 @@ static enum baton_err build_address(
     if (config_node_is_windows(node)) {
         return baton_fail(
             error, BATON_INVALID,
-            "node %s is a Windows server: use a command there for its address", node->name);
+            "node %s is a Windows server: its address must be managed by a command", node->name);
     }
     if (!is_cidr(address)) {
         return baton_fail(error, BATON_INVALID, "\"%.100s\" is not an address", address);
@@ -136,7 +136,8 @@ static enum baton_err build_address(
         return baton_fail(error, BATON_INVALID, "\"%.100s\" is not a valid interface name", name);
     }
     if (label != NULL && !is_interface_name(label)) {
-        return baton_fail(error, BATON_INVALID, "\"%.100s\" is not a valid label", label);
+        return baton_fail(
+            error, BATON_INVALID, "\"%.100s\" is not a valid label for an IP address", label);
     }
     out->verb = "address";
     out->changes = op == WORLD_ADDRESS_ADD || op == WORLD_ADDRESS_DELETE;
@@ -149,7 +150,7 @@ static enum baton_err build_address(
     return BATON_OK;
 }
 
-static enum baton_err build_token(
+static enum baton_err build_fencing_token_request(
     const char *directory, const struct world_request *wanted, struct frame_request *out,
     struct baton_error *error)
 {
@@ -177,26 +178,27 @@ enum baton_err node_request_build(
     struct frame_request *out, struct baton_error *error)
 {
     const struct config_group *group = config_find_group(config, wanted->group);
-    const struct config_node *node = config_find_node(group, world_node(wanted));
+    const struct config_node *node = config_find_node(group, world_request_target_node(wanted));
     enum baton_err err;
     char *directory;
 
     snprintf(out->scope, sizeof out->scope, "%s@%s", group->name, node->name);
     out->starts = wanted->starts;
     if (wanted->kind == WORLD_EXEC) {
-        return build_command(group, node, wanted, secrets, out, error);
+        return add_command_fields_to_request(group, node, wanted, secrets, out, error);
     }
     if (wanted->kind == WORLD_ADDRESS) {
-        return build_address(node, wanted, out, error);
+        return build_address_request(node, wanted, out, error);
     }
-    directory = config_token_directory(config, group, node);
-    err = build_token(directory, wanted, out, error);
+    directory = config_fencing_token_directory(config, group, node);
+    err = build_fencing_token_request(directory, wanted, out, error);
     free(directory);
     return err;
 }
 
-/* In place, as serve_request of node.sh does it. */
-static void generalize_fields(char *fields)
+/* Removes fencing tokens and random numbers from a request, as node.sh does before it checks its
+ * allowlist. */
+static void strip_tokens_and_random_numbers(char *fields)
 {
     for (char *line = fields; *line != '\0'; line = strchr(line, '\n') + 1) {
         const char *end = strchr(line, '\n');
@@ -210,15 +212,16 @@ static void generalize_fields(char *fields)
     }
 }
 
-char *node_request_summarize(const struct config *config, const struct world_request *wanted)
+char *node_request_format_for_allowlist(
+    const struct config *config, const struct world_request *wanted)
 {
     struct frame_request request = {0};
     struct baton_error error;
     char *summary = NULL;
 
     if (node_request_build(config, wanted, NULL, &request, &error) == BATON_OK) {
-        generalize_fields(request.fields);
-        summary = text_format(
+        strip_tokens_and_random_numbers(request.fields);
+        summary = text_format_alloc(
             "%s %s\n%send %s", request.verb, request.scope, request.fields,
             request.input != NULL ? request.input : "");
     }

@@ -7,36 +7,36 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CONSTRAINED 75 /* exit codes of node.ps1 */
-#define TOO_OLD     76
+#define EXIT_CONSTRAINED 75 /* exit codes of node.ps1 */
+#define EXIT_TOO_OLD     76
 
 EMBED_TEXT(node_sh, BATON_NODE_SH);
 EMBED_TEXT(node_ps1, BATON_NODE_PS1);
 EMBED_TEXT(reaper_pl, BATON_REAPER_PL);
 EMBED_TEXT(neighbours_pl, BATON_NEIGHBOURS_PL);
 
-static char *format_posix(void)
+static char *assemble_embedded_shell_script(void)
 {
-    char *neighbours = ssh_quote((const char *const[]){neighbours_pl, NULL});
-    char *reaper = ssh_quote((const char *const[]){reaper_pl, NULL});
-    char *text = text_format("neighbours=%s\nreaper=%s\n%s", neighbours, reaper, node_sh);
+    char *neighbours = ssh_shell_quote_argv((const char *const[]){neighbours_pl, NULL});
+    char *reaper = ssh_shell_quote_argv((const char *const[]){reaper_pl, NULL});
+    char *text = text_format_alloc("neighbours=%s\nreaper=%s\n%s", neighbours, reaper, node_sh);
 
     free(neighbours);
     free(reaper);
     return text;
 }
 
-char *node_script_functions(void)
+char *node_script_text_without_main_call(void)
 {
-    char *text = format_posix();
+    char *text = assemble_embedded_shell_script();
 
     *(char *)memrchr(text, '\n', strlen(text) - 1) = '\0';
     return text;
 }
 
-/* `powershell -Command -` runs each line as it arrives, so the script is sent as a single line. The
- * top of node.ps1 has the rules that this needs. */
-static char *format_windows(void)
+/* Returns node.ps1 as a single line, because `powershell -Command -` runs each line as it arrives.
+ * The top of node.ps1 lists the syntax rules that make this possible. */
+static char *join_powershell_script_lines(void)
 {
     char *text = malloc(2 * strlen(node_ps1)), *at = text;
     size_t len;
@@ -53,51 +53,52 @@ static char *format_windows(void)
     return text;
 }
 
-static const char *advise_posix(int code)
+static const char *get_posix_startup_error_hint(int code)
 {
     (void)code;
-    return "See what a node needs in baton-nodes(7)";
+    return "See baton-nodes(7) for the requirements on a node";
 }
 
-static const char *advise_windows(int code)
+static const char *get_windows_startup_error_hint(int code)
 {
-    if (code == TOO_OLD) {
-        return "It is older than version 5.1: install the Windows Management Framework 5.1";
+    if (code == EXIT_TOO_OLD) {
+        return "PowerShell is older than version 5.1: install Windows Management Framework 5.1";
     }
-    return code == CONSTRAINED
-               ? "It is in constrained language mode: let AppLocker or WDAC allow the account's "
-                 "scripts, see baton-smartermail(7)"
-               : "Check that Defender and AppLocker allow it, see baton-smartermail(7)";
+    return code == EXIT_CONSTRAINED
+               ? "PowerShell is in constrained language mode: let AppLocker or WDAC allow the "
+                 "account's scripts, see baton-smartermail(7)"
+               : "Check that Defender and AppLocker allow PowerShell, see baton-smartermail(7)";
 }
 
 const struct node_script node_script_posix = {
     .name = "the shell",
     .command = "exec sh -s baton-node",
     .sudo_command = "exec sudo -n sh -s baton-node sudo \"$SSH_CONNECTION\"",
-    .format = format_posix,
-    .advise = advise_posix,
+    .format = assemble_embedded_shell_script,
+    .advise = get_posix_startup_error_hint,
     .sessions_max = 256,
     .starting_max = 4,
     .urgent_max = 320,
     .idle_max = 32,
-    /* A new session costs the node as much as 20 s of probes, and some checks run every 10 min. */
+    /* Opening a shell session costs as much as 20 s of probes, and some checks run only every 10
+     * min, so idle sessions are kept. */
     .idle_ms = 900000,
     .spare_ms = 900000,
 };
 
-/* A PowerShell needs seconds to start. Older hosts allow a user five shells. */
+/* PowerShell takes seconds to start, and older hosts allow only five shells per user. */
 const struct node_script node_script_windows = {
     .name = "PowerShell",
     .command = "powershell.exe -NoProfile -NonInteractive -Command -",
-    .format = format_windows,
-    .advise = advise_windows,
+    .format = join_powershell_script_lines,
+    .advise = get_windows_startup_error_hint,
     .ends_stderr = true,
     .leaks = true,
     .sessions_max = 3,
     .starting_max = 1,
     .urgent_max = 8,
     .idle_max = 2,
-    .idle_ms = 150000, /* less than WINRM_LOST_MS */
+    .idle_ms = 150000, /* must be less than WINRM_SHELL_IDLE_MS */
     .spare_ms = 60000,
     .patience_ms = 3000,
 };

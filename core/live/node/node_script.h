@@ -1,4 +1,4 @@
-/* The script that answers requests on a node: node.sh on Linux, node.ps1 on Windows. */
+/* The scripts that execute requests on a node: node.sh on Linux, node.ps1 on Windows. */
 #ifndef BATON_LIVE_NODE_NODE_SCRIPT_H
 #define BATON_LIVE_NODE_NODE_SCRIPT_H
 
@@ -6,23 +6,23 @@
 #include <stdint.h>
 
 struct node_script {
-    const char *name;                   /* of the interpreter, for messages */
-    const char *command, *sudo_command; /* start the interpreter, which reads the script on stdin */
-    char *(*format)(void);              /* the script as it is sent; the caller frees it */
-    const char *(*advise)(int code);    /* what to do if it exits before it is ready */
-    bool ends_stderr;                   /* an answer has an end mark on stderr too */
-    bool leaks;                         /* a command that fails may leave files open */
-    /* The limits for one login on one node. They follow from what a session costs there. */
-    int sessions_max, starting_max; /* for requests that no move waits for */
+    const char *name;                   /* name of the interpreter, for messages */
+    const char *command, *sudo_command; /* commands that run a script from stdin */
+    char *(*format)(void);              /* returns the script to send; malloc'd */
+    const char *(*advise)(int code);    /* returns a hint if the script exits during startup */
+    bool ends_stderr;                   /* responses have an end marker on stderr too */
+    bool leaks;                         /* a failed command may leave files open */
+    /* Session limits for one login on one node. They depend on the cost of a session. */
+    int sessions_max, starting_max; /* maximum open and starting sessions, for non-urgent jobs */
     int urgent_max, idle_max;
-    int idle_ms, spare_ms; /* until an unused session is closed: a pool's first, and any other */
-    int64_t patience_ms; /* how long a request waits for a busy session before it gets a new one */
+    int idle_ms, spare_ms; /* idle timeouts: the first session to a node; further ones */
+    int64_t patience_ms;   /* time to wait for a busy session before opening another */
 };
 
 extern const struct node_script node_script_posix, node_script_windows;
 
-/* The functions of node.sh without the call of its main, for a script that uses one of them. The
- * caller frees the text. */
-char *node_script_functions(void);
+/* Returns node.sh without its call of main, so that another script can use its functions. The
+ * caller frees the string. */
+char *node_script_text_without_main_call(void);
 
 #endif

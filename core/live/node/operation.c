@@ -6,18 +6,18 @@
 #include <stdlib.h>
 #include <uthash.h>
 
-#define UPTIME_STEP_MS 12 /* /proc/uptime has hundredths of a second, and our times are rounded */
+#define UPTIME_STEP_MS 12 /* /proc/uptime has 10 ms resolution, plus rounding on our side */
 
 struct operation_scope {
     char name[FRAME_SCOPE_MAX];
-    int64_t offset;    /* a number is the operation's time plus this */
-    int64_t latest_ms; /* the time of the newest operation */
-    bool observed;     /* the node has reported a number */
+    int64_t offset;    /* operation number = start time + offset */
+    int64_t latest_ms; /* start time of the newest operation */
+    bool observed;     /* the node has reported its highest operation number */
     UT_hash_handle hh;
 };
 
-/* The quickest answer gives the best bound. The clock of a suspended machine falls behind. */
-void operation_update_clock(
+/* The fastest response bounds the clock offset best. A suspended node's uptime falls behind. */
+void operation_update_clock_offset(
     struct node_clock *clock, int64_t uptime_ms, int64_t sent_ms, int64_t received_ms)
 {
     int64_t least_ms = uptime_ms - received_ms, most_ms = uptime_ms + UPTIME_STEP_MS - sent_ms;
@@ -27,7 +27,7 @@ void operation_update_clock(
     }
 }
 
-int64_t operation_number(
+int64_t operation_get_sequence_number(
     struct operation_scope **scopes, const char *name, int64_t began_ms, int64_t wall_ahead_ms)
 {
     struct operation_scope *scope;
@@ -46,9 +46,9 @@ int64_t operation_number(
     return began_ms + scope->offset;
 }
 
-/* A number in the upper half of the range is ignored, because no clock produces one. Continuing
- * above it could exhaust the range, and then not even a stop could be sent. */
-bool operation_observe(
+/* An operation number in the upper half of the range is ignored, because no clock produces one.
+ * Continuing above it could exhaust the range, and then not even a stop could be sent. */
+bool operation_resync_sequence_number(
     struct operation_scope *scopes, const char *name, int64_t newest, int64_t now_ms)
 {
     struct operation_scope *scope;
@@ -67,7 +67,7 @@ bool operation_observe(
     return first;
 }
 
-void operation_free_scopes(struct operation_scope *scopes)
+void operation_free_number_table(struct operation_scope *scopes)
 {
     struct operation_scope *scope = scopes, *next;
 

@@ -1,13 +1,12 @@
-/* Sessions: the one way by which a request reaches a node.
+/* Sessions, through which every request to a node is sent.
  *
- * A session is the node's script (node_script.h) on a channel of the node's transport
- * (transport.h). It runs one job at a time, and stays for the next. All groups that have the same
- * login on a node share a pool of sessions, which grows while jobs wait: so a job that hangs blocks
- * no other. A session belongs to no job. It has its own long timeout to start, and outlives a
+ * A session is the node's script (node_script.h) running on a channel of the node's transport
+ * (transport.h). It runs one job at a time and is then reused. All groups with the same login on a
+ * node share a pool of sessions. The pool grows while jobs are waiting, so a hung job blocks no
+ * other. A session is independent of any job: it has its own long startup timeout, and survives a
  * reload.
  *
- * What a node reports, its uptime and its newest operation number, is used only for that node.
- */
+ * The uptime and the newest operation number that a node reports are used only for that node. */
 #ifndef BATON_LIVE_NODE_SESSION_H
 #define BATON_LIVE_NODE_SESSION_H
 
@@ -21,42 +20,43 @@ struct session_job {
     /* Set by the caller. The session layer fills in the request's id, operation and times. */
     struct frame_request request;
     char group[GROUP_NAME_MAX], node[GROUP_NAME_MAX];
-    int64_t began_ms, timeout_ms; /* by the world's clock */
-    int64_t operation_ms;         /* when its operation began; 0: it belongs to none */
-    bool sudo;                    /* in a session that runs under sudo */
-    char *ssh_user;               /* as world_request.login.user */
-    bool urgent;                  /* a move waits for it */
+    int64_t began_ms, timeout_ms; /* start time and timeout of the job */
+    int64_t operation_ms;         /* start time of the operation that includes this job; 0: none */
+    bool sudo;                    /* the job needs a session that runs under sudo */
+    char *ssh_user;               /* overrides the SSH user; see world_request.login.user */
+    bool urgent;                  /* a failover may be waiting for this job */
     bool new_login;
     size_t out_max, err_max;
-    world_heard_fn *on_stdout;
+    world_output_fn *on_stdout;
     void *arg;
-    /* Called once, from the event loop. `answer` is NULL if the job was never sent. If `error` is
-     * not NULL, the answer is incomplete. May free the job, or submit it again. */
-    void (*done)(struct session_job *job, struct frame_answer *answer, const char *error);
-    const char *login; /* during `done` with a whole answer: see struct channel */
+    /* Completion callback, called once from the event loop. `response` is NULL if the job was never
+     * sent, and incomplete if `error` is not NULL. The callback may free or resubmit the job. */
+    void (*done)(struct session_job *job, struct frame_response *response, const char *error);
+    const char *login; /* login method; valid during `done` if there is no error */
 
-    struct session_pool *pool; /* in which it waits; else NULL */
-    struct session *session;   /* which runs it; else NULL */
+    struct session_pool *pool; /* session pool in which the job is queued, or NULL */
+    struct session *session;   /* session that is running the job, or NULL */
     bool failed;
     struct session_job *prev, *next;
 };
 
 struct sessions *sessions_new(struct live *live);
-/* The configuration has changed. The sessions of a login that is gone end when they are idle. */
-void sessions_reload(struct sessions *all);
-/* All jobs must have ended. NULL is fine. */
+/* Applies a new configuration. Sessions of a removed login are closed when they are idle. */
+void sessions_reload_transport_config(struct sessions *all);
+/* Closes all sessions. All jobs must have ended. Accepts NULL. */
 void sessions_free(struct sessions *all);
-/* The state of a transport, which is created if need be. */
+/* Returns the state of a transport, creating it on first use. */
 void *sessions_transport_state(struct sessions *all, enum config_transport transport);
 
-/* `node` is the job's node, and has a transport. */
-void session_submit(struct sessions *all, const struct config_node *node, struct session_job *job);
-/* What has arrived so far; NULL if the job has not been sent. */
-struct frame_answer *session_peek(const struct session_job *job);
-/* Why the job has no session yet; NULL if it does not wait for one. */
-const char *session_explain_wait(const struct session_job *job);
-/* `done` is not called. The node ends a job that changes something at once, and any other within
- * two seconds. A job that has ended or was never submitted is fine. */
-void session_cancel(struct session_job *job);
+/* Queues a job. `node` is the job's node, and must have a transport. */
+void session_enqueue_job(
+    struct sessions *all, const struct config_node *node, struct session_job *job);
+/* Returns the partial response received so far, or NULL if the job has not been sent. */
+struct frame_response *session_peek_response(const struct session_job *job);
+/* Returns the reason why the job has no session yet, or NULL if the job is not waiting. */
+const char *session_get_wait_reason(const struct session_job *job);
+/* Cancels a job without calling `done`. The node kills a modifying job at once, and any other job
+ * within two seconds. Does nothing if the job has ended or was never submitted. */
+void session_cancel_job(struct session_job *job);
 
 #endif

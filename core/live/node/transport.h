@@ -1,10 +1,9 @@
-/* A transport starts a program on a node and carries its three streams. It knows nothing of
- * requests, deadlines or operating systems: those belong to the session layer (session.h).
+/* A transport starts a program on a node and carries its stdin, stdout and stderr. Requests,
+ * deadlines and operating systems are handled by the session layer (session.h).
  *
  * To add the transport NAME, add a row to CONFIG_TRANSPORTS in config/config.h, and define
  * NAME_transport in a new file. Initialise it by position, not by member name: the compiler then
- * reports a missing member, and the linker a missing definition.
- */
+ * reports a missing member, and the linker a missing definition. */
 #ifndef BATON_LIVE_NODE_TRANSPORT_H
 #define BATON_LIVE_NODE_TRANSPORT_H
 
@@ -15,39 +14,39 @@
 
 struct live;
 
-/* One running program. The caller fills it in, and keeps it until `close`. No callback is called
- * from within a function of the transport, or after `close`. */
+/* One program running on a node. The caller fills in the struct and keeps it until `close`. No
+ * callback is called from within a function of the transport, or after `close`. */
 struct channel {
-    const char *command; /* a line that every login shell reads alike */
-    bool new_login;      /* do not use a connection that is open already */
-    /* `stream` is 0 for stdout and 1 for stderr. Must not close the channel. */
+    const char *command; /* command line; must work in every login shell */
+    bool new_login;      /* do not reuse an open connection */
+    /* Receives output; `stream` is 0 for stdout and 1 for stderr. Must not close the channel. */
     void (*on_data)(struct channel *channel, int stream, const char *data, size_t len);
-    /* Called once. If `error` is NULL, the program has exited with `code`. `unread`: the program
-     * has certainly not read all that was written. Must not close the channel. */
+    /* Called once at the end. If `error` is NULL, the program has exited with `code`. `unread`
+     * means that the program certainly did not read all input. Must not close the channel. */
     void (*on_end)(struct channel *channel, int code, const char *error, bool unread);
-    bool expects_data; /* kept up to date by the caller, for a transport that polls */
+    bool expects_data; /* set by the caller while output is due; for polling transports */
     /* Set by the transport: */
     void *handle;
-    const char *login; /* for people: "by NTLM, encrypted, on port 5985" */
+    const char *login; /* login method for messages: "by NTLM, encrypted, on port 5985" */
 };
 
 struct transport {
-    /* The transport's state, such as its connections. Called when it is first needed. */
+    /* Creates the transport's state, such as its connections. Called on first use. */
     void *(*create)(struct live *live);
-    /* The configuration has changed. Open channels and their connections must stay. */
+    /* Applies a new configuration. Open channels and their connections must stay open. */
     void (*reload)(void *state, const struct config *config);
-    /* All channels are closed. May block for a few seconds, to log out. */
+    /* Frees the state after all channels are closed. May block for a few seconds to log out. */
     void (*destroy)(void *state);
-    /* A text that is equal for two nodes only if address and login are. The caller frees it. */
+    /* Returns a malloc'd key that is equal for two nodes only if their address and login are. */
     char *(*format_endpoint)(const struct config_node *node);
-    /* Starts the program, after a login if need be. Copies what it keeps of `node`. False: `why`
-     * has the error, and `close` is not due. */
+    /* Starts the program, logging in first if necessary. Keeps no pointer to `node`. On failure,
+     * returns false with the error in `why`, and `close` must not be called. */
     bool (*open)(
         void *state, const struct config_node *node, struct channel *channel, char *why,
         size_t why_size);
-    /* Queues a copy of `data` for stdin, also during the login. False: stdin is closed. */
+    /* Queues a copy of `data` for stdin, even during login. Returns false if stdin is closed. */
     bool (*write)(struct channel *channel, const char *data, size_t len);
-    /* Closes stdin. `abandoned`: a request that changes something has not been answered. */
+    /* Closes stdin. `abandoned` means that a request that modifies the node is still unanswered. */
     void (*close)(struct channel *channel, bool abandoned);
 };
 

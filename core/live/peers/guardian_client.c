@@ -1,7 +1,7 @@
-/* Requests to this node's guardian: see guardian_client.h for the connection. */
+/* Implements WORLD_GUARD, the requests to this node's guardian; see guardian_client.h. */
 #include "live/peers/guardian_client.h"
 
-#include "live/internal.h"
+#include "live/request.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,12 +14,7 @@ struct guard {
     struct guardian_link_call call;
 };
 
-static struct guard *guard_of(struct live_request *request)
-{
-    return (struct guard *)request;
-}
-
-static void say_state(const struct guardian_answer *answer, char *text, size_t size)
+static void format_guardian_state(const struct guardian_answer *answer, char *text, size_t size)
 {
     int64_t ago_ms = live_now_us() / 1000 - answer->fired_ms;
 
@@ -28,18 +23,19 @@ static void say_state(const struct guardian_answer *answer, char *text, size_t s
         snprintf(text, size, "armed, epoch %" PRId64, answer->epoch);
         break;
     case GUARDIAN_FIRING:
-        snprintf(text, size, "the guardian is stopping the service, epoch %" PRId64, answer->epoch);
+        snprintf(
+            text, size, "baton-guardian is stopping the service, epoch %" PRId64, answer->epoch);
         break;
     case GUARDIAN_FIRED:
         snprintf(
-            text, size, "the guardian stopped the service %.1f s ago, epoch %" PRId64,
+            text, size, "baton-guardian stopped the service %.1f s ago, epoch %" PRId64,
             (double)ago_ms / 1000, answer->epoch);
         break;
     case GUARDIAN_FAILED:
         snprintf(
             text, size,
-            "the guardian could not stop the service %.1f s ago, epoch %" PRId64
-            ", and goes on trying",
+            "baton-guardian could not stop the service %.1f s ago, epoch %" PRId64
+            ", and keeps retrying",
             (double)ago_ms / 1000, answer->epoch);
         break;
     default:
@@ -48,42 +44,42 @@ static void say_state(const struct guardian_answer *answer, char *text, size_t s
     }
 }
 
-static void on_live_guard_answer(
+static void on_guardian_response(
     void *arg, const struct guardian_answer *answer, const char *problem)
 {
     struct guard *guard = arg;
     char text[320];
     struct world_result result = {.outcome = WORLD_FAIL, .code = -1, .detail = text};
 
-    say_state(answer, text, sizeof text);
-    if (answer->word != GUARDIAN_DONE) {
-        snprintf(text, sizeof text, "the guardian says: %s", answer->text);
+    format_guardian_state(answer, text, sizeof text);
+    if (answer->result != GUARDIAN_DONE) {
+        snprintf(text, sizeof text, "baton-guardian refused the request: %s", answer->text);
     } else if (guard->op == WORLD_GUARD_ASK) {
         result.outcome = answer->state == GUARDIAN_ARMED ? WORLD_OK : WORLD_FAIL;
         result.value = answer->state == GUARDIAN_ARMED ? answer->until_ms : 0;
         result.refused = result.outcome == WORLD_FAIL && problem[0] != 0;
         if (result.refused) {
-            snprintf(text, sizeof text, "not armed, and %s", problem);
+            snprintf(text, sizeof text, "baton-guardian is not armed, and %s", problem);
         }
     } else if (guard->op == WORLD_GUARD_ARM && problem[0] != 0) {
-        snprintf(text, sizeof text, "armed, but %s", problem);
+        snprintf(text, sizeof text, "baton-guardian is armed, but %s", problem);
     } else {
         result.outcome = WORLD_OK;
     }
     live_request_end(&guard->head, &result);
 }
 
-static bool live_guard_start(
+static bool start_guardian_request(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     static const enum guardian_op ops[] = {
         [WORLD_GUARD_ARM] = GUARDIAN_ARM,
         [WORLD_GUARD_DISARM] = GUARDIAN_DISARM,
-        [WORLD_GUARD_ASK] = GUARDIAN_ASK,
+        [WORLD_GUARD_ASK] = GUARDIAN_QUERY,
     };
-    struct guard *guard = guard_of(request);
+    struct guard *guard = (struct guard *)request;
     struct live *live = request->live;
-    const struct config *config = live_config(live);
+    const struct config *config = live->config;
 
     if (config->peers == NULL || !config->peers->guardian || wanted->group == NULL) {
         snprintf(why, why_size, "no guardian is configured");
@@ -93,8 +89,8 @@ static bool live_guard_start(
         live->guard = guardian_link_new(live);
     }
     guard->op = wanted->u.guard.op;
-    if (!guardian_request_begin(&guard->call.request, ops[guard->op], 0, wanted->group)) {
-        snprintf(why, why_size, "the group's name is too long for the guardian");
+    if (!guardian_request_init(&guard->call.request, ops[guard->op], 0, wanted->group)) {
+        snprintf(why, why_size, "the group's name is too long for baton-guardian");
         return false;
     }
     guard->call.request.until_ms = wanted->u.guard.until_ms;
@@ -103,32 +99,33 @@ static bool live_guard_start(
         guard->call.request.budget_ms = (int32_t)config->peers->times.guardian_ms;
         guard->call.stop_list = strdup(wanted->u.guard.stop_list);
     }
-    guard->call.answered = on_live_guard_answer;
+    guard->call.on_response = on_guardian_response;
     guard->call.arg = guard;
-    guardian_link_call(live->guard, &guard->call);
+    guardian_link_submit(live->guard, &guard->call);
     return true;
 }
 
-static void live_guard_at_deadline(struct live_request *request, struct world_result *result)
+static void on_guardian_request_timeout(struct live_request *request, struct world_result *result)
 {
-    const char *why = guardian_link_why(request->live->guard);
+    const char *why = guardian_link_error(request->live->guard);
 
     if (why[0] != 0) {
         result->detail = why;
     }
 }
 
-static void live_guard_stop(struct live_request *request)
+static void cancel_guardian_request(struct live_request *request)
 {
-    guardian_link_forget(&guard_of(request)->call);
-    free(guard_of(request)->call.stop_list);
-    guard_of(request)->call.stop_list = NULL;
+    struct guard *guard = (struct guard *)request;
+
+    guardian_link_remove_request(&guard->call);
+    free(guard->call.stop_list);
 }
 
 const struct live_kind live_kind_guard = {
     .size = sizeof(struct guard),
-    .start = live_guard_start,
-    .stop = live_guard_stop,
+    .start = start_guardian_request,
+    .stop = cancel_guardian_request,
     .on_deadline = WORLD_UNKNOWN,
-    .at_deadline = live_guard_at_deadline,
+    .at_deadline = on_guardian_request_timeout,
 };

@@ -1,9 +1,8 @@
-/* The connection to this node's guardian (system/guardian/protocol.h), one for all groups.
+/* The connection to this node's guardian (system/guardian/protocol.h), shared by all groups.
  *
- * Made when it is needed first and kept from then on. Where no guardian listens, one is
- * started, which outlives the daemon. A guardian is told of the watchdog whenever
- * one is connected to; one that is new is armed again as the last one was. Nothing blocks.
- */
+ * The connection is opened on first use and then kept. If no guardian is listening, one is started,
+ * which outlives the daemon. The watchdog configuration is sent on every connect, and a new
+ * guardian is armed in the same way as its predecessor. No function blocks. */
 #ifndef BATON_LIVE_PEERS_GUARDIAN_CLIENT_H
 #define BATON_LIVE_PEERS_GUARDIAN_CLIENT_H
 
@@ -16,34 +15,35 @@
 struct live;
 struct guardian_link;
 
-/* Called once for what was sent, unless it was forgotten before. `problem`: "", or why this
- * guardian can't be relied on. Valid during the call. */
-typedef void guard_answer_fn(void *arg, const struct guardian_answer *answer, const char *problem);
+/* Receives the response to a call, unless the call was cancelled. `problem` is the reason why the
+ * guardian is unreliable, or "". The arguments are valid only during the callback. */
+typedef void guardian_response_fn(
+    void *arg, const struct guardian_answer *answer, const char *problem);
 
-/* One ARM, DISARM or ASK that waits for its answer. Lives in the caller's struct. */
+/* A pending ARM, DISARM or status request to the guardian. Embedded in the caller's struct. */
 struct guardian_link_call {
-    struct guardian_link *link; /* NULL: not under way */
+    struct guardian_link *link; /* connection to the guardian; NULL if not pending */
     struct guardian_request request;
-    char *stop_list; /* ARM; the caller owns it */
+    char *stop_list; /* commands that stop the group, for ARM; owned by the caller */
     bool sent;
-    guard_answer_fn *answered;
+    guardian_response_fn *on_response;
     void *arg;
     struct guardian_link_call *prev, *next;
 };
 
-/* Doesn't connect yet. */
+/* Creates the link to the guardian, without connecting yet. */
 struct guardian_link *guardian_link_new(struct live *live);
-/* The guardian stays as it is. NULL is fine. */
+/* Closes the link; the guardian keeps running and stays armed. Accepts NULL. */
 void guardian_link_free(struct guardian_link *link);
-/* The configuration is another one: tell the guardian. */
-void guardian_link_send(struct guardian_link *link);
+/* Sends the configuration to the guardian again, after a reload. */
+void guardian_link_resend_config(struct guardian_link *link);
 
-/* Sent as soon as there is a guardian, again if that one dies before it has answered. */
-void guardian_link_call(struct guardian_link *link, struct guardian_link_call *call);
-/* No answer is wanted any more. One that is over is fine. */
-void guardian_link_forget(struct guardian_link_call *call);
+/* Sends a call once a guardian is connected, and again if the guardian dies before responding. */
+void guardian_link_submit(struct guardian_link *link, struct guardian_link_call *call);
+/* Cancels a call, so that its callback is not invoked. Does nothing if the call has ended. */
+void guardian_link_remove_request(struct guardian_link_call *call);
 
-/* Why there is no guardian now, "" where there is one. */
-const char *guardian_link_why(const struct guardian_link *link);
+/* Returns the reason why no guardian is connected, or "" if one is. */
+const char *guardian_link_error(const struct guardian_link *link);
 
 #endif

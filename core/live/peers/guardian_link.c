@@ -1,7 +1,7 @@
 #include "live/peers/guardian_client.h"
 
 #include "live/exec/child.h"
-#include "live/internal.h"
+#include "live/request.h"
 #include "system/spawn.h"
 
 #include <errno.h>
@@ -13,51 +13,42 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define LINK_AGAIN_MS     100  /* until the next try to connect */
-#define LINK_SENT_AWAY_MS 2000 /* until the next try if the guardian has sent us away */
-#define LINK_START_MS     1000 /* between two starts of a guardian */
-#define LINK_READS        64   /* in one turn of the loop */
+#define LINK_RETRY_MS    100  /* delay before the next attempt to connect */
+#define LINK_REJECTED_MS 2000 /* reconnect delay after the guardian rejected the connection */
+#define LINK_START_MS    1000 /* minimum interval between starts of a guardian */
+#define LINK_READS       64   /* maximum messages read per event loop iteration */
 
 enum link_phase {
-    LINK_AWAY = 0,
-    LINK_TELLING, /* connected; not all of the configuration is answered yet */
+    LINK_DISCONNECTED = 0,
+    LINK_CONFIGURING, /* connected; the configuration is not yet acknowledged */
     LINK_UP,
 };
 
-struct armed { /* what the guardian was armed with last */
+struct armed { /* the last stop deadline that the guardian accepted for a group */
     struct guardian_request request;
     char *stop_list;
-    bool known; /* the guardian has this stop list, so a renewal need not carry it */
-    bool owed;  /* to a new guardian, whose predecessor has died; too late or not */
+    bool known;       /* the guardian has the stop commands, so a renewal omits them */
+    bool must_resend; /* must be resent to a new guardian, even if the deadline has passed */
 };
 
 struct guardian_link {
     struct live *live;
     enum link_phase phase;
     int fd;
-    struct event *readable, *again;
-    uint64_t number, setup_number; /* last that was sent; last of the configuration */
-    uint64_t instance;             /* of the guardian that was there last; 0: none */
-    int64_t logged_fired_ms;       /* the last time it did its work that the log has */
+    struct event *readable, *retry_timer;
+    uint64_t number, setup_number; /* IDs of the last request and last configuration request */
+    uint64_t instance;             /* ID of the last connected guardian; 0 if none */
+    int64_t logged_fired_ms;       /* time of the last logged service stop by the guardian */
     struct child *starter;
     int64_t started_ms;
     struct guardian_link_call *calls;
     int n_armed;
     struct armed armed[GUARDIAN_GROUPS_MAX];
     char problem[256];
-    char why[256]; /* what is wrong now, said once */
+    char why[256]; /* current error, or ""; logged only when it changes */
 };
 
-/* ---- What is wrong ----------------------------------------------------------------------- */
-
-static void tell_log(struct guardian_link *link, enum world_level level, const char *text)
-{
-    struct world *world = live_world(link->live);
-
-    world->ops->log(world, &(struct world_log){.level = level, .event = "guardian", .text = text});
-}
-
-__attribute__((format(printf, 2, 3))) static void complain(
+__attribute__((format(printf, 2, 3))) static void report_link_error(
     struct guardian_link *link, const char *format, ...)
 {
     char text[sizeof link->why];
@@ -68,16 +59,11 @@ __attribute__((format(printf, 2, 3))) static void complain(
     va_end(args);
     if (strcmp(text, link->why) != 0) {
         memcpy(link->why, text, sizeof text);
-        tell_log(link, WORLD_ALERT, text);
+        live_log(link->live, WORLD_ALERT, "guardian", text);
     }
 }
 
-static void try_later(struct guardian_link *link, int delay_ms)
-{
-    event_add(link->again, &(struct timeval){delay_ms / 1000, delay_ms % 1000 * 1000});
-}
-
-static void hang_up(struct guardian_link *link)
+static void disconnect_guardian(struct guardian_link *link)
 {
     struct guardian_link_call *call;
 
@@ -86,17 +72,15 @@ static void hang_up(struct guardian_link *link)
         close(link->fd);
         link->fd = -1;
     }
-    link->phase = LINK_AWAY;
+    link->phase = LINK_DISCONNECTED;
     DL_FOREACH(link->calls, call)
     {
         call->sent = false;
     }
-    try_later(link, LINK_AGAIN_MS);
+    util_set_timer_ms(link->retry_timer, LINK_RETRY_MS);
 }
 
-/* ---- Sending ----------------------------------------------------------------------------- */
-
-static struct armed *find_armed(struct guardian_link *link, const char *group)
+static struct armed *find_cached_deadline_of_group(struct guardian_link *link, const char *group)
 {
     for (int i = 0; i < link->n_armed; i++) {
         if (strcmp(link->armed[i].request.group, group) == 0) {
@@ -106,10 +90,11 @@ static struct armed *find_armed(struct guardian_link *link, const char *group)
     return NULL;
 }
 
-static bool send_request(
+static bool send_guardian_request(
     struct guardian_link *link, struct guardian_request *request, char *stop_list)
 {
-    struct armed *armed = stop_list != NULL ? find_armed(link, request->group) : NULL;
+    struct armed *armed =
+        stop_list != NULL ? find_cached_deadline_of_group(link, request->group) : NULL;
     struct iovec parts[] = {
         {request, sizeof *request}, {stop_list, stop_list != NULL ? strlen(stop_list) + 1 : 0}};
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
@@ -123,23 +108,23 @@ static bool send_request(
         return true;
     }
     if (errno != EAGAIN) {
-        hang_up(link);
+        disconnect_guardian(link);
     }
     return false;
 }
 
-static void send_calls(struct guardian_link *link)
+static void send_pending_guardian_requests(struct guardian_link *link)
 {
     struct guardian_link_call *call;
 
     for (int i = 0; i < link->n_armed && link->phase == LINK_UP; i++) {
         struct armed *armed = &link->armed[i];
 
-        if (armed->owed && !send_request(link, &armed->request, armed->stop_list)) {
-            try_later(link, LINK_AGAIN_MS);
+        if (armed->must_resend && !send_guardian_request(link, &armed->request, armed->stop_list)) {
+            util_set_timer_ms(link->retry_timer, LINK_RETRY_MS);
             return;
         }
-        armed->owed = false;
+        armed->must_resend = false;
     }
     DL_FOREACH(link->calls, call)
     {
@@ -147,42 +132,40 @@ static void send_calls(struct guardian_link *link)
             return;
         }
         if (!call->sent) {
-            call->sent = send_request(link, &call->request, call->stop_list);
-            if (!call->sent) { /* its queue is full: it is stopped, or very busy */
-                try_later(link, LINK_AGAIN_MS);
+            call->sent = send_guardian_request(link, &call->request, call->stop_list);
+            if (!call->sent) { /* socket buffer full: guardian suspended or very busy */
+                util_set_timer_ms(link->retry_timer, LINK_RETRY_MS);
                 return;
             }
         }
     }
 }
 
-/* Hello and the watchdog: what a guardian must know before it can be armed. */
-static bool send_configuration(struct guardian_link *link)
+/* Sends the hello and the watchdog settings, which the guardian needs before it can be armed. */
+static bool send_hello_and_watchdog_config(struct guardian_link *link)
 {
-    const struct config *config = live_config(link->live);
+    const struct config *config = link->live->config;
     struct guardian_request request;
-    bool good;
+    bool ok;
 
-    guardian_request_begin(&request, GUARDIAN_HELLO, 0, "");
-    good = send_request(link, &request, NULL);
-    guardian_request_begin(&request, GUARDIAN_WATCHDOG, 0, "");
+    guardian_request_init(&request, GUARDIAN_HELLO, 0, "");
+    ok = send_guardian_request(link, &request, NULL);
+    guardian_request_init(&request, GUARDIAN_WATCHDOG, 0, "");
     if (config->peers->watchdog != NULL) {
         snprintf(request.path, sizeof request.path, "%s", config->peers->watchdog);
         request.budget_ms = (int32_t)config->peers->times.watchdog_ms;
     }
-    good = good && send_request(link, &request, NULL);
+    ok = ok && send_guardian_request(link, &request, NULL);
     link->setup_number = link->number;
-    return good;
+    return ok;
 }
 
-/* ---- Its answers ------------------------------------------------------------------------- */
-
-static void record_answer(
+static void update_cached_group_deadline(
     struct guardian_link *link, const struct guardian_link_call *call, bool done)
 {
-    struct armed *armed = find_armed(link, call->request.group);
+    struct armed *armed = find_cached_deadline_of_group(link, call->request.group);
 
-    if (call->request.head.op == GUARDIAN_ASK) {
+    if (call->request.head.op == GUARDIAN_QUERY) {
         return;
     }
     if (armed != NULL && !done) {
@@ -197,95 +180,98 @@ static void record_answer(
     }
 }
 
-static void take_call(struct guardian_link *link, const struct guardian_answer *answer)
+static void complete_guardian_request(
+    struct guardian_link *link, const struct guardian_answer *answer)
 {
     struct guardian_link_call *call;
 
     DL_FOREACH(link->calls, call)
     {
         if (call->sent && call->request.head.number == answer->head.number) {
-            record_answer(link, call, answer->word == GUARDIAN_DONE);
-            guardian_link_forget(call);
-            call->answered(call->arg, answer, link->problem);
+            update_cached_group_deadline(link, call, answer->result == GUARDIAN_DONE);
+            guardian_link_remove_request(call);
+            call->on_response(call->arg, answer, link->problem);
             return;
         }
     }
 }
 
-static void take_setup_answer(struct guardian_link *link, const struct guardian_answer *answer)
+static void handle_setup_response(struct guardian_link *link, const struct guardian_answer *answer)
 {
-    bool refused = answer->word == GUARDIAN_REFUSED;
+    bool refused = answer->result == GUARDIAN_REFUSED;
 
     if (answer->head.op == GUARDIAN_WATCHDOG) {
         link->problem[0] = 0;
         if (refused) {
             snprintf(
-                link->problem, sizeof link->problem, "without the hardware watchdog: %.200s",
+                link->problem, sizeof link->problem, "the hardware watchdog is unavailable: %.200s",
                 answer->text);
         } else if (answer->uid != geteuid()) {
             snprintf(
                 link->problem, sizeof link->problem,
-                "it runs as another user than batond and may be unable to stop the resources; give "
-                "baton-guardian.service the drop-in of batond.service");
+                "baton-guardian runs as a different user than batond and may be unable to stop the "
+                "resources; give baton-guardian.service the same drop-in as batond.service");
         }
         if (answer->text[0] != 0) {
-            complain(link, "hardware watchdog: %s", answer->text);
+            report_link_error(link, "hardware watchdog: %s", answer->text);
         }
     }
-    if (answer->head.number == link->setup_number && link->phase == LINK_TELLING) {
+    if (answer->head.number == link->setup_number && link->phase == LINK_CONFIGURING) {
         bool new = link->instance != answer->instance;
 
         link->phase = LINK_UP;
         link->why[0] = 0;
         link->instance = answer->instance;
         if (new) {
-            tell_log(link, WORLD_INFO, "connected to a new guardian");
+            live_log(
+                link->live, WORLD_INFO, "guardian", "connected to a new baton-guardian process");
         }
         for (int i = 0; i < link->n_armed; i++) {
             link->armed[i].known = false;
-            link->armed[i].owed = link->armed[i].owed || new;
+            link->armed[i].must_resend = link->armed[i].must_resend || new;
         }
-        send_calls(link);
+        send_pending_guardian_requests(link);
     }
 }
 
-/* What it had to do, for whoever reads the daemon's log only. */
-static void tell_fired(struct guardian_link *link, const struct guardian_answer *answer)
+/* Copies the guardian's report that it stopped the service into the daemon's log, once. */
+static void log_service_stop_by_guardian(
+    struct guardian_link *link, const struct guardian_answer *answer)
 {
     bool fired = answer->state == GUARDIAN_FIRED || answer->state == GUARDIAN_FAILED;
 
-    if (answer->word == GUARDIAN_DONE && fired && answer->fired_ms > link->logged_fired_ms) {
+    if (answer->result == GUARDIAN_DONE && fired && answer->fired_ms > link->logged_fired_ms) {
         link->logged_fired_ms = answer->fired_ms;
-        tell_log(link, WORLD_ALERT, answer->text);
+        live_log(link->live, WORLD_ALERT, "guardian", answer->text);
     }
 }
 
-static void take_answer(struct guardian_link *link, const void *message, size_t size)
+static void handle_guardian_message(struct guardian_link *link, const void *message, size_t size)
 {
     const struct guardian_answer *answer = message;
-    const char *wrong = guardian_answer_check(message, size);
+    const char *error = guardian_answer_check(message, size);
 
-    if (wrong != NULL) {
-        complain(link, "%s", wrong);
-        hang_up(link);
-        try_later(link, LINK_SENT_AWAY_MS);
+    if (error != NULL) {
+        report_link_error(link, "%s", error);
+        disconnect_guardian(link);
+        util_set_timer_ms(link->retry_timer, LINK_REJECTED_MS);
         return;
     }
-    if (answer->word == GUARDIAN_BUSY || answer->word == GUARDIAN_STRANGE) {
-        complain(link, "the guardian: %s", answer->text);
-        hang_up(link);
-        try_later(link, LINK_SENT_AWAY_MS);
+    if (answer->result == GUARDIAN_BUSY || answer->result == GUARDIAN_BAD_REQUEST) {
+        report_link_error(link, "baton-guardian rejected the connection: %s", answer->text);
+        disconnect_guardian(link);
+        util_set_timer_ms(link->retry_timer, LINK_REJECTED_MS);
         return;
     }
-    tell_fired(link, answer);
+    log_service_stop_by_guardian(link, answer);
     if (answer->head.op == GUARDIAN_HELLO || answer->head.op == GUARDIAN_WATCHDOG) {
-        take_setup_answer(link, answer);
+        handle_setup_response(link, answer);
     } else {
-        take_call(link, answer);
+        complete_guardian_request(link, answer);
     }
 }
 
-static void on_readable(evutil_socket_t fd, short what, void *arg)
+static void on_guardian_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct guardian_link *link = arg;
     struct guardian_answer answer;
@@ -295,22 +281,20 @@ static void on_readable(evutil_socket_t fd, short what, void *arg)
         ssize_t n = recv(fd, &answer, sizeof answer, MSG_DONTWAIT | MSG_TRUNC);
 
         if (n > 0) {
-            take_answer(link, &answer, (size_t)n);
+            handle_guardian_message(link, &answer, (size_t)n);
         } else if (n == 0 || errno != EAGAIN) {
-            complain(link, "the guardian has gone");
-            hang_up(link);
-            event_active(link->again, EV_TIMEOUT, 0);
+            report_link_error(link, "lost the connection to baton-guardian");
+            disconnect_guardian(link);
+            event_active(link->retry_timer, EV_TIMEOUT, 0);
         } else {
             return;
         }
     }
 }
 
-/* ---- Starting one ------------------------------------------------------------------------ */
-
-static bool socket_path(struct guardian_link *link, char *path, size_t size)
+static bool format_socket_path(struct guardian_link *link, char *path, size_t size)
 {
-    const struct config *config = live_config(link->live);
+    const struct config *config = link->live->config;
     int len = config->peers->guardian_socket != NULL
                   ? snprintf(path, size, "%s", config->peers->guardian_socket)
                   : snprintf(path, size, "%s/guardian.sock", config->state_directory);
@@ -318,104 +302,104 @@ static bool socket_path(struct guardian_link *link, char *path, size_t size)
     return len > 0 && (size_t)len < size;
 }
 
-static void on_started(void *arg, const struct child_result *result)
+static void on_guardian_launcher_exited(void *arg, const struct child_result *result)
 {
     struct guardian_link *link = arg;
     char text[200];
 
     link->starter = NULL;
     if (result->code != 0) {
-        child_say(result, text, sizeof text);
-        complain(link, "no guardian could be started: %s", text);
+        child_format_exit_status(result, text, sizeof text);
+        report_link_error(link, "baton-guardian could not be started: %s", text);
     }
-    event_active(link->again, EV_TIMEOUT, 0);
+    event_active(link->retry_timer, EV_TIMEOUT, 0);
 }
 
-static void start_one(struct guardian_link *link)
+static void start_guardian(struct guardian_link *link)
 {
     char program[512], log[512], to[sizeof((struct sockaddr_un *)NULL)->sun_path];
     const char *argv[] = {program, "--detach", "--socket", to, "--log", log, NULL};
     struct child_setup setup = {
-        .program = {.argv = argv, .lends = true}, /* it takes addresses away */
+        /* The guardian needs capabilities to remove floating addresses. */
+        .program = {.argv = argv, .inherits_capabilities = true},
         .output_max = 1024,
         .errors_min = 512,
-        .done = on_started,
+        .done = on_guardian_launcher_exited,
         .arg = link,
     };
     int64_t now_ms = live_now_us() / 1000;
     char why[200] = "";
 
     if (link->starter != NULL || now_ms - link->started_ms < LINK_START_MS ||
-        !socket_path(link, to, sizeof to)) {
+        !format_socket_path(link, to, sizeof to)) {
         return;
     }
     link->started_ms = now_ms;
-    spawn_find("baton-guardian", "BATON_GUARDIAN", BATON_GUARDIAN_PATH, program, sizeof program);
-    snprintf(log, sizeof log, "%s/guardian.log", live_config(link->live)->state_directory);
-    link->starter = child_start(live_children(link->live), &setup, why, sizeof why);
+    spawn_find_helper_program(
+        "baton-guardian", "BATON_GUARDIAN", BATON_GUARDIAN_PATH, program, sizeof program);
+    snprintf(log, sizeof log, "%s/guardian.log", link->live->config->state_directory);
+    link->starter = child_start(link->live->children, &setup, why, sizeof why);
     if (link->starter == NULL) {
-        complain(link, "no guardian could be started: %s", why);
+        report_link_error(link, "baton-guardian could not be started: %s", why);
     }
 }
 
-/* ---- Connecting -------------------------------------------------------------------------- */
-
-static bool connect_to(struct guardian_link *link)
+static bool open_guardian_socket(struct guardian_link *link)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
 
-    if (!socket_path(link, to.sun_path, sizeof to.sun_path)) {
-        complain(link, "the guardian's socket has a path that is too long; set a shorter one");
+    if (!format_socket_path(link, to.sun_path, sizeof to.sun_path)) {
+        report_link_error(
+            link, "the path of baton-guardian's socket is too long; configure a shorter one");
         return false;
     }
     link->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (link->fd >= 0 && connect(link->fd, (struct sockaddr *)&to, sizeof to) == 0) {
         return event_assign(
-                   link->readable, live_base(link->live), link->fd, EV_READ | EV_PERSIST,
-                   on_readable, link) == 0 &&
+                   link->readable, link->live->base, link->fd, EV_READ | EV_PERSIST,
+                   on_guardian_readable, link) == 0 &&
                event_add(link->readable, NULL) == 0;
     }
     if (errno == ENOENT || errno == ECONNREFUSED) {
-        start_one(link);
+        start_guardian(link);
     } else {
-        complain(link, "the guardian can't be reached by %s: %s", to.sun_path, strerror(errno));
+        report_link_error(
+            link, "can't connect to baton-guardian at %s: %s", to.sun_path, strerror(errno));
     }
     return false;
 }
 
-static void try_to_connect(struct guardian_link *link)
+static void connect_to_guardian(struct guardian_link *link)
 {
-    if (live_config(link->live)->peers == NULL) {
+    if (link->live->config->peers == NULL) {
         return;
     }
-    if (!connect_to(link)) {
+    if (!open_guardian_socket(link)) {
         if (link->fd >= 0) {
             close(link->fd);
             link->fd = -1;
         }
-        try_later(link, LINK_AGAIN_MS);
+        util_set_timer_ms(link->retry_timer, LINK_RETRY_MS);
         return;
     }
-    link->phase = LINK_TELLING;
-    if (!send_configuration(link) && link->fd >= 0) {
-        hang_up(link);
+    link->phase = LINK_CONFIGURING;
+    if (!send_hello_and_watchdog_config(link) && link->fd >= 0) {
+        disconnect_guardian(link);
     }
 }
 
-static void on_again(evutil_socket_t fd, short what, void *arg)
+static void on_guardian_reconnect_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct guardian_link *link = arg;
 
     (void)fd;
     (void)what;
-    if (link->phase == LINK_AWAY) {
-        try_to_connect(link);
+    if (link->phase == LINK_DISCONNECTED) {
+        connect_to_guardian(link);
     } else {
-        send_calls(link);
+        send_pending_guardian_requests(link);
     }
 }
-
-/* ---- For others -------------------------------------------------------------------------- */
 
 struct guardian_link *guardian_link_new(struct live *live)
 {
@@ -424,8 +408,8 @@ struct guardian_link *guardian_link_new(struct live *live)
     link->live = live;
     link->fd = -1;
     link->started_ms = INT64_MIN / 2;
-    link->readable = event_new(live_base(live), -1, EV_READ, on_readable, link);
-    link->again = event_new(live_base(live), -1, 0, on_again, link);
+    link->readable = event_new(live->base, -1, EV_READ, on_guardian_readable, link);
+    link->retry_timer = event_new(live->base, -1, 0, on_guardian_reconnect_timer, link);
     return link;
 }
 
@@ -435,47 +419,48 @@ void guardian_link_free(struct guardian_link *link)
         return;
     }
     while (link->calls != NULL) {
-        guardian_link_forget(link->calls);
+        guardian_link_remove_request(link->calls);
     }
     for (int i = 0; i < link->n_armed; i++) {
         free(link->armed[i].stop_list);
     }
-    child_stop(link->starter);
+    child_kill_and_detach(link->starter);
     event_free(link->readable);
-    event_free(link->again);
+    event_free(link->retry_timer);
     if (link->fd >= 0) {
         close(link->fd);
     }
     free(link);
 }
 
-void guardian_link_send(struct guardian_link *link)
+void guardian_link_resend_config(struct guardian_link *link)
 {
-    if (link->phase == LINK_AWAY) {
-        return; /* it is told when it is there */
+    if (link->phase == LINK_DISCONNECTED) {
+        return; /* The configuration is sent on connect. */
     }
-    link->phase = LINK_TELLING;
-    if (!send_configuration(link) && link->fd >= 0) {
-        hang_up(link);
+    link->phase = LINK_CONFIGURING;
+    if (!send_hello_and_watchdog_config(link) && link->fd >= 0) {
+        disconnect_guardian(link);
     }
 }
 
-void guardian_link_call(struct guardian_link *link, struct guardian_link_call *call)
+void guardian_link_submit(struct guardian_link *link, struct guardian_link_call *call)
 {
     call->link = link;
     call->sent = false;
     DL_APPEND(link->calls, call);
     if (link->phase == LINK_UP && link->problem[0] != 0 && call->request.head.op == GUARDIAN_ARM) {
-        send_configuration(link); /* The watchdog may have become available. */
+        send_hello_and_watchdog_config(link); /* The watchdog may have become available. */
     }
     if (link->phase == LINK_UP) {
-        send_calls(link);
-    } else if (link->phase == LINK_AWAY && !event_pending(link->again, EV_TIMEOUT, NULL)) {
-        try_to_connect(link);
+        send_pending_guardian_requests(link);
+    } else if (
+        link->phase == LINK_DISCONNECTED && !event_pending(link->retry_timer, EV_TIMEOUT, NULL)) {
+        connect_to_guardian(link);
     }
 }
 
-void guardian_link_forget(struct guardian_link_call *call)
+void guardian_link_remove_request(struct guardian_link_call *call)
 {
     if (call->link != NULL) {
         DL_DELETE(call->link->calls, call);
@@ -483,7 +468,7 @@ void guardian_link_forget(struct guardian_link_call *call)
     }
 }
 
-const char *guardian_link_why(const struct guardian_link *link)
+const char *guardian_link_error(const struct guardian_link *link)
 {
     return link->why;
 }

@@ -1,17 +1,17 @@
-/* The listener at which the Batons of other nodes ask (failsafe): HTTPS with certificates on both
- * sides, one question a connection.
+/* Listener for the failsafe requests of other peers. The protocol is HTTPS with mutual TLS, one
+ * request per connection:
  *
- *     POST /v1/peer/GROUP    {"active node": "server01", "epoch": 5, "consent_ms": 10000}
+ *     POST /v1/peer/GROUP    {"owner": "server01", "epoch": 5, "consent_ms": 10000}
  *     200                    {"yes": true, "why": "…"}
  *
- * Who asks must have a certificate of the configured CA that is made out to `owner` (as DNS name
- * or IP address, or as CN where it has neither), and that must be another node of the group:
- * 403. A group that is not ours: 404. What can't be understood: 400, 411, 413. Nobody listens for
- * the group, or answers, in time: 503.
+ * The client needs a certificate from the configured CA that is issued to `owner` (as DNS name or
+ * IP address, or as CN if it has neither), and `owner` must be another node of the group; otherwise
+ * the status is 403. An unknown group gets 404, and a malformed request 400, 411 or 413. The status
+ * is 503 if the group's controller does not accept or answer the request in time.
  *
- * Bounded: connections, those of one address, bytes, and the time of each stage. TLS 1.2 or
- * later; no session is kept. The files are read when the listener is opened and at each reload.
- */
+ * The number of connections (total and per address), the request size and the time of each stage
+ * are limited. TLS 1.2 or later is required, without session resumption. The certificate files are
+ * read when the listener is opened and at each reload. */
 #ifndef BATON_LIVE_PEERS_PEER_H
 #define BATON_LIVE_PEERS_PEER_H
 
@@ -21,56 +21,57 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PEER_BYTES_MAX     4096 /* of a request, head and body; of an answer's body */
-#define PEER_VISITORS_MAX  32
-#define PEER_SAME_MAX      8 /* of them from one address */
-#define PEER_READ_MS       3000
-#define PEER_UNLISTENED_MS 2000
-#define PEER_UNANSWERED_MS 5000
-#define PEER_GOODBYE_MS    1000
-#define PEER_HOLD_MAX_MS   3600000
+#define PEER_BYTES_MAX       4096 /* maximum size of a whole request, or of a response body */
+#define PEER_CONNECTIONS_MAX 32
+#define PEER_PER_ADDRESS_MAX 8 /* maximum connections from one address */
+#define PEER_READ_MS         3000
+#define PEER_QUEUED_MS       2000
+#define PEER_UNANSWERED_MS   5000
+#define PEER_CLOSE_MS        1000
+#define PEER_CONSENT_MAX_MS  3600000
 
 struct live;
 struct peer_listener;
 
-/* `question` is valid during the call. May be called from within peer_listener_wait. */
-typedef void peer_asked_fn(void *arg, const struct world_question *question);
+/* Receives a peer's request, valid only during the call. May run within
+ * peer_listener_add_request_waiter. */
+typedef void peer_request_fn(void *arg, const struct world_question *question);
 
-struct peer_wait {                  /* one LISTEN, in the struct of its request */
-    struct peer_listener *listener; /* NULL: does not wait */
+struct peer_wait { /* a registration for a peer's next request; embedded in the caller */
+    struct peer_listener *listener; /* NULL if not waiting */
     char group[GROUP_NAME_MAX];
-    peer_asked_fn *asked;
+    peer_request_fn *on_request;
     void *arg;
     struct peer_wait *prev, *next;
 };
 
-/* It is opened when somebody waits for a question first. */
+/* Creates the listener. Its socket is opened by the first peer_listener_add_request_waiter. */
 struct peer_listener *peer_listener_new(struct live *live);
-/* Closes it, forgets who waits. NULL is fine. */
+/* Closes the listener and cancels all waits. Accepts NULL. */
 void peer_listener_free(struct peer_listener *listener);
-/* The configuration is another one: whoever is in is sent away, and it is opened anew. */
+/* Closes all connections and reopens the listener with the new configuration. */
 void peer_listener_reload(struct peer_listener *listener);
 
-/* Wait for a question to wait->group; the oldest one that nobody has had yet is given at
- * once. Where the listener can't be opened, it is tried again at each call. */
-void peer_listener_wait(struct peer_listener *listener, struct peer_wait *wait);
-void peer_listener_leave(struct peer_wait *wait); /* one that does not wait is fine */
+/* Waits for a request for wait->group. If undelivered requests are queued, the oldest is delivered
+ * at once. If the listener can't be opened, each call tries again. */
+void peer_listener_add_request_waiter(struct peer_listener *listener, struct peer_wait *wait);
+void peer_listener_cancel_wait(struct peer_wait *wait); /* does nothing if not waiting */
 
-/* False: who asked has gone. */
-bool peer_listener_answer(
+/* Sends the response to the request `ticket`. Returns false if the peer has disconnected. */
+bool peer_listener_respond(
     struct peer_listener *listener, uint64_t ticket, bool yes, const char *why);
 
-/* Why it is closed, "" where it is open. */
-const char *peer_listener_why(const struct peer_listener *listener);
+/* Returns the reason why the listener is closed, or "" if it is open. */
+const char *peer_listener_error(const struct peer_listener *listener);
 
-/* peer_parse.c: the request, as it has come so far. */
+/* A peer's HTTP request for permission to keep running a group without etcd (failsafe mode). */
 
 struct peer_request {
     char group[GROUP_NAME_MAX], owner[GROUP_NAME_MAX];
     int64_t epoch, consent_ms;
 };
 
-/* 200: it is whole, and in `out`; 0: more is to come; else the status that refuses it. */
-int peer_parse(const char *text, size_t len, struct peer_request *out);
+/* Parses a request into `out`. Returns 200, 0 if more bytes are needed, or an HTTP error. */
+int peer_parse_http_request(const char *text, size_t len, struct peer_request *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* The one request that the peers' listener understands (RFC 9112, and no more of it than this). */
+/* Parses the one HTTP request that the peer listener accepts, with a minimal subset of RFC 9112. */
 #include "live/peers/peer.h"
 
 #include <jansson.h>
@@ -6,19 +6,19 @@
 #include <string.h>
 #include <strings.h>
 
-#define PARSE_LINE "POST /v1/peer/"
+#define REQUEST_PREFIX "POST /v1/peer/"
 
-/* "POST /v1/peer/GROUP HTTP/1.1" */
-static int parse_line(const char *line, size_t len, struct peer_request *out)
+/* Parses the request line, "POST /v1/peer/GROUP HTTP/1.1". Returns an HTTP status. */
+static int parse_request_line(const char *line, size_t len, struct peer_request *out)
 {
     static const char end[] = " HTTP/1.1";
-    const size_t before = sizeof PARSE_LINE - 1, behind = sizeof end - 1;
+    const size_t before = sizeof REQUEST_PREFIX - 1, behind = sizeof end - 1;
     size_t name;
 
     if (len < before + behind || memcmp(line + len - behind, end, behind) != 0) {
         return 400;
     }
-    if (memcmp(line, PARSE_LINE, before) != 0) {
+    if (memcmp(line, REQUEST_PREFIX, before) != 0) {
         return 404;
     }
     name = len - before - behind;
@@ -30,15 +30,15 @@ static int parse_line(const char *line, size_t len, struct peer_request *out)
     return 200;
 }
 
-static bool is_header(const char *line, size_t len, const char *name)
+static bool has_header_name(const char *line, size_t len, const char *name)
 {
     size_t name_len = strlen(name);
 
     return len > name_len && strncasecmp(line, name, name_len) == 0 && line[name_len] == ':';
 }
 
-/* The length of the body, -1: not to be understood. */
-static long parse_length(const char *text, size_t len)
+/* Parses the value of Content-Length. Returns -1 if it is invalid. */
+static long parse_content_length(const char *text, size_t len)
 {
     long value = 0;
 
@@ -61,8 +61,8 @@ static long parse_length(const char *text, size_t len)
     return value;
 }
 
-/* All lines before the empty one. */
-static int parse_head(const char *head, size_t len, struct peer_request *out, long *body)
+/* Parses the request line and the headers. Returns an HTTP status. */
+static int parse_request_head(const char *head, size_t len, struct peer_request *out, long *body)
 {
     const char *line = head, *end = head + len;
     int status = 0;
@@ -73,19 +73,19 @@ static int parse_head(const char *head, size_t len, struct peer_request *out, lo
         size_t line_len = (size_t)(stop - line);
 
         if (status == 0) {
-            status = parse_line(line, line_len, out);
+            status = parse_request_line(line, line_len, out);
             if (status != 200) {
                 return status;
             }
-        } else if (is_header(line, line_len, "Transfer-Encoding")) {
+        } else if (has_header_name(line, line_len, "Transfer-Encoding")) {
             return 400;
-        } else if (is_header(line, line_len, "Content-Length")) {
+        } else if (has_header_name(line, line_len, "Content-Length")) {
             const size_t name_len = sizeof "Content-Length:" - 1;
 
             if (*body >= 0) {
-                return 400; /* twice: whom to believe? */
+                return 400; /* duplicate Content-Length */
             }
-            *body = parse_length(line + name_len, line_len - name_len);
+            *body = parse_content_length(line + name_len, line_len - name_len);
             if (*body < 0) {
                 return 400;
             }
@@ -95,20 +95,20 @@ static int parse_head(const char *head, size_t len, struct peer_request *out, lo
     return *body < 0 ? 411 : 200;
 }
 
-static int parse_body(const char *text, size_t len, struct peer_request *out)
+static int parse_request_body(const char *text, size_t len, struct peer_request *out)
 {
     json_t *body = json_loadb(text, len, JSON_REJECT_DUPLICATES, NULL);
     const char *owner = json_string_value(json_object_get(body, "owner"));
     const json_t *epoch = json_object_get(body, "epoch"),
-                 *hold = json_object_get(body, "consent_ms");
+                 *consent = json_object_get(body, "consent_ms");
     int status = 400;
 
     if (owner != NULL && strlen(owner) < sizeof out->owner && json_is_integer(epoch) &&
-        json_is_integer(hold)) {
+        json_is_integer(consent)) {
         snprintf(out->owner, sizeof out->owner, "%s", owner);
         out->epoch = json_integer_value(epoch);
-        out->consent_ms = json_integer_value(hold);
-        if (out->epoch >= 0 && out->consent_ms > 0 && out->consent_ms <= PEER_HOLD_MAX_MS) {
+        out->consent_ms = json_integer_value(consent);
+        if (out->epoch >= 0 && out->consent_ms > 0 && out->consent_ms <= PEER_CONSENT_MAX_MS) {
             status = 200;
         }
     }
@@ -116,7 +116,7 @@ static int parse_body(const char *text, size_t len, struct peer_request *out)
     return status;
 }
 
-int peer_parse(const char *text, size_t len, struct peer_request *out)
+int peer_parse_http_request(const char *text, size_t len, struct peer_request *out)
 {
     const char *end = len > 0 ? memmem(text, len, "\r\n\r\n", 4) : NULL;
     size_t head;
@@ -127,7 +127,7 @@ int peer_parse(const char *text, size_t len, struct peer_request *out)
         return len >= PEER_BYTES_MAX ? 413 : 0;
     }
     head = (size_t)(end - text) + 4;
-    status = parse_head(text, head - 2, out, &body);
+    status = parse_request_head(text, head - 2, out, &body);
     if (status != 200) {
         return status;
     }
@@ -137,5 +137,5 @@ int peer_parse(const char *text, size_t len, struct peer_request *out)
     if (len - head < (size_t)body) {
         return 0;
     }
-    return parse_body(text + head, (size_t)body, out);
+    return parse_request_body(text + head, (size_t)body, out);
 }

@@ -2,8 +2,8 @@
 
 #include "base/text.h"
 #include "live/curl.h"
-#include "live/internal.h"
 #include "live/node/session.h"
+#include "live/request.h"
 #include "live/windows/winrm_internal.h"
 #include "system/certificate.h"
 
@@ -14,26 +14,26 @@
 #define HANDSHAKE_MS 3000L
 
 struct handshake {
-    struct curl_transfer transfer; /* first: a struct curl_transfer * is a struct handshake * */
+    struct curl_transfer transfer; /* must be first, so that pointers can be cast */
     int64_t ends_ms;
     handshake_done_fn *done;
     void *arg;
 };
 
-/* SSL_CTX_set_cert_verify_callback */
-static int note_end(X509_STORE_CTX *store, void *arg)
+/* Records the certificate's expiry and accepts it (SSL_CTX_set_cert_verify_callback). */
+static int record_certificate_expiry(X509_STORE_CTX *store, void *arg)
 {
     struct handshake *handshake = arg;
 
-    handshake->ends_ms = certificate_ends_ms(X509_STORE_CTX_get0_cert(store));
+    handshake->ends_ms = certificate_expiry_ms(X509_STORE_CTX_get0_cert(store));
     return 1;
 }
 
-/* CURLOPT_SSL_CTX_FUNCTION */
-static CURLcode watch_certificate(CURL *easy, void *context, void *arg)
+/* Installs the certificate callback (CURLOPT_SSL_CTX_FUNCTION). */
+static CURLcode install_certificate_callback(CURL *easy, void *context, void *arg)
 {
     (void)easy;
-    SSL_CTX_set_cert_verify_callback(context, note_end, arg);
+    SSL_CTX_set_cert_verify_callback(context, record_certificate_expiry, arg);
     return CURLE_OK;
 }
 
@@ -41,56 +41,35 @@ static void on_handshake_done(struct curl_transfer *transfer, CURLcode code)
 {
     struct handshake ended = *(struct handshake *)transfer;
 
-    (void)code; /* A server that refuses ours has shown its own before. */
+    (void)code; /* Even a server that rejects our certificate has sent its own. */
     handshake_cancel((struct handshake *)transfer);
     ended.done(ended.arg, ended.ends_ms);
 }
 
-static bool handshake_run(struct handshake *handshake, const char *url)
-{
-    CURLU *parts = curl_url();
-    char *host = NULL, *port = NULL, why[GROUP_TEXT_MAX];
-    bool begun = curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
-                 curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
-                 curl_url_get(parts, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) == CURLUE_OK;
-
-    if (begun) {
-        host[strcspn(host, "]")] = '\0'; /* IPv6 */
-        begun = curl_transfer_run(
-            &handshake->transfer, host + (host[0] == '['), (int)strtol(port, NULL, 10), false, why,
-            sizeof why);
-    }
-    curl_free(host);
-    curl_free(port);
-    curl_url_cleanup(parts);
-    return begun;
-}
-
-struct handshake *handshake_start(
+struct handshake *handshake_fetch_certificate_expiry(
     struct world *world, const char *url, const struct config_etcd *etcd, handshake_done_fn *done,
     void *arg)
 {
     struct handshake *handshake = calloc(1, sizeof *handshake);
     struct curl_transfer *transfer = &handshake->transfer;
+    struct url_origin origin;
     char why[GROUP_TEXT_MAX];
 
     handshake->done = done;
     handshake->arg = arg;
-    if (!curl_transfer_init(transfer, live_of(world), on_handshake_done, why, sizeof why)) {
-        free(handshake);
-        return NULL;
-    }
-    curl_transfer_keep_open(transfer);
-    curl_transfer_trust(transfer, false, NULL);
+    curl_transfer_init(transfer, live_from_world(world), on_handshake_done);
+    curl_transfer_set_connect_only(transfer);
+    curl_transfer_set_verify(transfer, false, NULL);
     curl_easy_setopt(transfer->easy, CURLOPT_URL, url);
     curl_easy_setopt(transfer->easy, CURLOPT_TIMEOUT_MS, HANDSHAKE_MS);
-    curl_easy_setopt(transfer->easy, CURLOPT_SSL_CTX_FUNCTION, watch_certificate);
+    curl_easy_setopt(transfer->easy, CURLOPT_SSL_CTX_FUNCTION, install_certificate_callback);
     curl_easy_setopt(transfer->easy, CURLOPT_SSL_CTX_DATA, handshake);
-    if (etcd != NULL) { /* Without it etcd logs a rejected connection. */
+    if (etcd != NULL) { /* Without a client certificate etcd logs a rejected connection. */
         curl_easy_setopt(transfer->easy, CURLOPT_SSLCERT, etcd->certificate_file);
         curl_easy_setopt(transfer->easy, CURLOPT_SSLKEY, etcd->key_file);
     }
-    if (!handshake_run(handshake, url)) {
+    if (!curl_parse_origin(url, 0, &origin) ||
+        !curl_transfer_start(transfer, origin.host, origin.port, false, why, sizeof why)) {
         handshake_cancel(handshake);
         return NULL;
     }
@@ -105,16 +84,16 @@ void handshake_cancel(struct handshake *handshake)
     }
 }
 
-/* If the configuration leaves the scheme open, the first login has chosen one. */
-char *handshake_winrm_url(struct world *world, const struct config_node *node)
+/* Without a configured scheme, the first WinRM login has detected http or https. */
+char *handshake_format_winrm_https_url(struct world *world, const struct config_node *node)
 {
-    struct winrm *winrm = sessions_transport_state(live_sessions(live_of(world)), CONFIG_WINRM);
+    struct winrm *winrm = sessions_transport_state(live_from_world(world)->sessions, CONFIG_WINRM);
     bool six = strchr(node->address, ':') != NULL;
 
-    if (winrm_host_of(winrm, node)->scheme != CONFIG_HTTPS) {
+    if (winrm_find_or_create_host(winrm, node)->scheme != CONFIG_HTTPS) {
         return NULL;
     }
-    return text_format(
+    return text_format_alloc(
         "https://%s%s%s:%d", six ? "[" : "", node->address, six ? "]" : "",
         node->winrm.port != 0 ? node->winrm.port : CONFIG_WINRM_HTTPS_PORT);
 }

@@ -1,17 +1,15 @@
-/* An ICMP echo (RFC 792; RFC 4443, 4.1), and whose answer it is.
+/* Sends ICMP echo requests (RFC 792; RFC 4443, 4.1) and matches the replies.
  *
- * The kernel's ping sockets need no rights, but on many hosts no group may use them; then it is raw
- * ones, for which batond keeps CAP_NET_RAW. Each echo carries a number that was drawn for this
- * process and the request's own, so that nobody else's answer, and no late one, is taken for ours.
- */
+ * The kernel's ping sockets need no privileges, but many hosts allow no group to use them. Raw
+ * sockets are the fallback, for which batond keeps CAP_NET_RAW. Each echo carries a random
+ * per-process cookie and the request's ID, so that foreign and late replies are ignored. */
 #include "live/probe/ping.h"
 
-#include "live/internal.h"
 #include "live/probe/tcp_client.h"
+#include "live/request.h"
 #include "live/resolve.h"
 
 #include <errno.h>
-#include <event2/event_struct.h>
 #include <netinet/icmp6.h>
 #include <netinet/ip.h>
 #include <netinet/ip_icmp.h>
@@ -21,17 +19,17 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define PING_READS 64 /* in one turn of the loop */
+#define PING_READS 64 /* maximum packets read per event loop iteration */
 
-struct echo { /* both versions have the same head, RFC 4443, 4.1 */
+struct echo { /* ICMP and ICMPv6 have the same header (RFC 4443, 4.1) */
     uint8_t type, code;
     uint16_t sum, id, number;
     uint64_t cookie, request;
 };
 
-struct pinger_end {
+struct ping_socket {
     struct pinger *pinger;
-    int family, fd; /* fd -1: none yet */
+    int family, fd; /* fd is -1 until the socket is opened */
     bool raw;
     struct event *event;
 };
@@ -39,51 +37,50 @@ struct pinger_end {
 struct pinger {
     struct live *live;
     uint64_t cookie;
-    struct pinger_end end[2];
+    struct ping_socket sock[2];
 };
 
 struct ping {
     struct live_request head;
     struct sockaddr_storage address;
     socklen_t len;
-    struct event again;
+    struct event resend_timer;
     int sent;
 };
 
-/* ---- Answers --------------------------------------------------------------------------- */
-
-/* Of what came on a raw socket of IPv4 the IP header is there, too. */
-static const uint8_t *skip_header(const struct pinger_end *end, const uint8_t *packet, size_t *len)
+/* Skips the IP header, which only a raw IPv4 socket includes in received packets. */
+static const uint8_t *skip_ip_header(
+    const struct ping_socket *sock, const uint8_t *packet, size_t *len)
 {
     size_t header =
-        end->raw && end->family == AF_INET && *len > 0 ? (size_t)(packet[0] & 15) * 4 : 0;
+        sock->raw && sock->family == AF_INET && *len > 0 ? (size_t)(packet[0] & 15) * 4 : 0;
 
     header = header < *len ? header : *len;
     *len -= header;
     return packet + header;
 }
 
-static void ping_take(const struct pinger_end *end, const uint8_t *packet, size_t len)
+static void handle_echo_reply(const struct ping_socket *sock, const uint8_t *packet, size_t len)
 {
     struct live_request *request = NULL;
     struct echo echo;
 
-    packet = skip_header(end, packet, &len);
+    packet = skip_ip_header(sock, packet, &len);
     if (len < sizeof echo) {
         return;
     }
     memcpy(&echo, packet, sizeof echo);
-    if (echo.type != (end->family == AF_INET ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY) ||
-        echo.cookie != end->pinger->cookie) {
+    if (echo.type != (sock->family == AF_INET ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY) ||
+        echo.cookie != sock->pinger->cookie) {
         return;
     }
-    HASH_FIND(hh, end->pinger->live->requests, &echo.request, sizeof echo.request, request);
+    HASH_FIND(hh, sock->pinger->live->requests, &echo.request, sizeof echo.request, request);
     if (request != NULL && request->kind == &live_kind_ping && !request->ended) {
-        live_request_say(request, WORLD_OK, -1, "answered");
+        live_request_end_printf(request, WORLD_OK, -1, "answered");
     }
 }
 
-static void on_ping_answer(evutil_socket_t fd, short what, void *arg)
+static void on_ping_readable(evutil_socket_t fd, short what, void *arg)
 {
     uint8_t packet[512];
     ssize_t len = 0;
@@ -93,33 +90,31 @@ static void on_ping_answer(evutil_socket_t fd, short what, void *arg)
     for (i = 0; i < PING_READS && len >= 0; i++) {
         len = recv(fd, packet, sizeof packet, 0);
         if (len > 0) {
-            ping_take(arg, packet, (size_t)len);
+            handle_echo_reply(arg, packet, (size_t)len);
         }
     }
 }
 
-/* ---- Questions ------------------------------------------------------------------------- */
-
-static bool open_end(struct pinger *pinger, struct pinger_end *end, int family)
+static bool open_ping_socket(struct pinger *pinger, struct ping_socket *sock, int family)
 {
     int protocol = family == AF_INET ? (int)IPPROTO_ICMP : (int)IPPROTO_ICMPV6;
 
-    end->pinger = pinger;
-    end->family = family;
-    end->fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
-    end->raw = end->fd < 0;
-    if (end->raw) {
-        end->fd = socket(family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
+    sock->pinger = pinger;
+    sock->family = family;
+    sock->fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
+    sock->raw = sock->fd < 0;
+    if (sock->raw) {
+        sock->fd = socket(family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
     }
-    if (end->fd < 0) {
+    if (sock->fd < 0) {
         return false;
     }
-    end->event =
-        event_new(live_base(pinger->live), end->fd, EV_READ | EV_PERSIST, on_ping_answer, end);
-    return event_add(end->event, NULL) == 0;
+    sock->event =
+        event_new(pinger->live->base, sock->fd, EV_READ | EV_PERSIST, on_ping_readable, sock);
+    return event_add(sock->event, NULL) == 0;
 }
 
-static struct pinger *pinger_of(struct live *live)
+static struct pinger *get_or_create_ping_state(struct live *live)
 {
     struct pinger *pinger = live->pinger;
 
@@ -127,21 +122,21 @@ static struct pinger *pinger_of(struct live *live)
         pinger = live->pinger = calloc(1, sizeof *pinger);
         pinger->cookie = live->world.ops->random(&live->world);
         pinger->live = live;
-        pinger->end[0].fd = pinger->end[1].fd = -1;
+        pinger->sock[0].fd = pinger->sock[1].fd = -1;
     }
     return pinger;
 }
 
-static struct pinger_end *end_for(struct live *live, int family)
+static struct ping_socket *get_ping_socket(struct live *live, int family)
 {
-    struct pinger *pinger = pinger_of(live);
-    struct pinger_end *end = &pinger->end[family == AF_INET6];
+    struct pinger *pinger = get_or_create_ping_state(live);
+    struct ping_socket *sock = &pinger->sock[family == AF_INET6];
 
-    return end->fd >= 0 || open_end(pinger, end, family) ? end : NULL;
+    return sock->fd >= 0 || open_ping_socket(pinger, sock, family) ? sock : NULL;
 }
 
-/* RFC 1071. That of IPv6 the kernel makes. */
-static uint16_t sum_of(const struct echo *echo)
+/* Computes the Internet checksum (RFC 1071). For IPv6 the kernel computes its own. */
+static uint16_t compute_checksum(const struct echo *echo)
 {
     uint16_t word[sizeof *echo / 2];
     uint32_t sum = 0;
@@ -155,36 +150,33 @@ static uint16_t sum_of(const struct echo *echo)
     return (uint16_t)~(sum + (sum >> 16));
 }
 
-/* 0, or errno. */
-static int send_echo(struct ping *ping, const struct pinger_end *end)
+/* Sends one echo request. Returns 0 or errno. */
+static int send_echo(struct ping *ping, const struct ping_socket *sock)
 {
-    struct echo echo = {.request = ping->head.id, .cookie = end->pinger->cookie};
+    struct echo echo = {.request = ping->head.id, .cookie = sock->pinger->cookie};
     const struct sockaddr *to = (const struct sockaddr *)&ping->address;
 
-    echo.type = end->family == AF_INET ? ICMP_ECHO : ICMP6_ECHO_REQUEST;
+    echo.type = sock->family == AF_INET ? ICMP_ECHO : ICMP6_ECHO_REQUEST;
     echo.number = (uint16_t)(ping->head.id * WORLD_ECHOES + (uint64_t)ping->sent++);
-    echo.sum = sum_of(&echo);
-    return sendto(end->fd, &echo, sizeof echo, 0, to, ping->len) < 0 ? errno : 0;
+    echo.sum = compute_checksum(&echo);
+    return sendto(sock->fd, &echo, sizeof echo, 0, to, ping->len) < 0 ? errno : 0;
 }
 
-static void ping_arm(struct ping *ping)
+static void schedule_next_echo(struct ping *ping)
 {
-    int64_t gap_us = ping->head.timeout_ms * 1000 / WORLD_ECHOES;
-    struct timeval gap = {gap_us / 1000000, gap_us % 1000000};
-
     if (ping->sent < WORLD_ECHOES) {
-        event_add(&ping->again, &gap);
+        util_set_timer_us(&ping->resend_timer, ping->head.timeout_ms * 1000 / WORLD_ECHOES);
     }
 }
 
-static void on_again(evutil_socket_t fd, short what, void *arg)
+static void on_ping_resend(evutil_socket_t fd, short what, void *arg)
 {
     struct ping *ping = arg;
 
     (void)fd;
     (void)what;
-    send_echo(ping, end_for(ping->head.live, ping->address.ss_family));
-    ping_arm(ping);
+    send_echo(ping, get_ping_socket(ping->head.live, ping->address.ss_family));
+    schedule_next_echo(ping);
 }
 
 static bool ping_start(
@@ -192,35 +184,36 @@ static bool ping_start(
 {
     struct ping *ping = (struct ping *)request;
     const char *host = wanted->u.ping.host;
-    const struct pinger_end *end;
+    const struct ping_socket *sock;
     int error;
 
-    event_assign(&ping->again, live_base(request->live), -1, 0, on_again, ping);
-    if (host == NULL || !resolve_literal(host, 0, &ping->address, &ping->len)) {
+    event_assign(&ping->resend_timer, request->live->base, -1, 0, on_ping_resend, ping);
+    if (host == NULL || !resolve_parse_ip_literal(host, 0, &ping->address, &ping->len)) {
         snprintf(
             why, why_size, "a ping needs an address, not \"%.100s\"", host != NULL ? host : "");
         return false;
     }
-    end = end_for(request->live, ping->address.ss_family);
-    if (end == NULL) {
-        snprintf(why, why_size, "no socket for a ping (needs CAP_NET_RAW): %s", strerror(errno));
+    sock = get_ping_socket(request->live, ping->address.ss_family);
+    if (sock == NULL) {
+        snprintf(
+            why, why_size, "can't open a socket for ping (needs CAP_NET_RAW): %s", strerror(errno));
         return false;
     }
-    error = send_echo(ping, end);
+    error = send_echo(ping, sock);
     if (error != 0) {
-        tcp_client_end_by_error(request, error);
+        tcp_client_fail_request(request, error);
     } else {
-        ping_arm(ping);
+        schedule_next_echo(ping);
     }
     return true;
 }
 
 static void ping_stop(struct live_request *request)
 {
-    event_del(&((struct ping *)request)->again);
+    event_del(&((struct ping *)request)->resend_timer);
 }
 
-static void ping_at_deadline(struct live_request *request, struct world_result *result)
+static void on_ping_timeout(struct live_request *request, struct world_result *result)
 {
     static char text[64];
 
@@ -234,7 +227,7 @@ const struct live_kind live_kind_ping = {
     .stop = ping_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = ping_at_deadline,
+    .at_deadline = on_ping_timeout,
 };
 
 void pinger_free(struct pinger *pinger)
@@ -242,11 +235,11 @@ void pinger_free(struct pinger *pinger)
     int i;
 
     for (i = 0; pinger != NULL && i < 2; i++) {
-        if (pinger->end[i].event != NULL) {
-            event_free(pinger->end[i].event);
+        if (pinger->sock[i].event != NULL) {
+            event_free(pinger->sock[i].event);
         }
-        if (pinger->end[i].fd >= 0) {
-            close(pinger->end[i].fd);
+        if (pinger->sock[i].fd >= 0) {
+            close(pinger->sock[i].fd);
         }
     }
     free(pinger);

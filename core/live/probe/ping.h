@@ -1,11 +1,10 @@
-/* ICMP echo: the two sockets that all pings share. */
+/* The ICMP sockets for IPv4 and IPv6 that all ping probes share. */
 #ifndef BATON_LIVE_PROBE_PING_H
 #define BATON_LIVE_PROBE_PING_H
 
-struct live;
 struct pinger;
 
-/* NULL is fine. */
+/* Closes the ping sockets. Accepts NULL. */
 void pinger_free(struct pinger *pinger);
 
 #endif

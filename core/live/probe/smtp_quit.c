@@ -12,8 +12,8 @@
 #include <utlist.h>
 
 #define QUITS_MAX  256
-#define QUIT_READS 64 /* then a server that talks without end is left */
-#define QUIT_S     10 /* for each read; postscreen delays the greeting by 6 s */
+#define QUIT_READS 64 /* maximum reads, in case a server never stops sending */
+#define QUIT_S     10 /* read timeout; postscreen delays the greeting by 6 s */
 
 struct session {
     struct smtp_quits *quits;
@@ -29,7 +29,7 @@ struct smtp_quits {
     int count;
 };
 
-void smtp_state_sent(struct smtp_state *state, const char *bytes, size_t len)
+void smtp_count_sent_commands(struct smtp_state *state, const char *bytes, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         state->commands += bytes[i] == '\n';
@@ -37,8 +37,8 @@ void smtp_state_sent(struct smtp_state *state, const char *bytes, size_t len)
     state->quit_sent = state->quit_sent || memmem(bytes, len, "QUIT\r", strlen("QUIT\r")) != NULL;
 }
 
-/* RFC 5321, 4.2.1: all lines of a reply but the last have a hyphen after the code. */
-void smtp_state_received(struct smtp_state *state, const char *bytes, size_t len)
+/* All lines of an SMTP reply but the last have a hyphen after the code (RFC 5321, 4.2.1). */
+void smtp_count_received_replies(struct smtp_state *state, const char *bytes, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         if (state->column < sizeof state->head) {
@@ -56,7 +56,7 @@ void smtp_state_received(struct smtp_state *state, const char *bytes, size_t len
     }
 }
 
-/* The reset leaves no socket in TIME-WAIT here. */
+/* Closes the session. If no reply is pending, a TCP reset avoids leaving a socket in TIME-WAIT. */
 static void session_free(struct session *session)
 {
     const struct linger reset = {.l_onoff = session->state.replies > session->state.commands};
@@ -69,8 +69,8 @@ static void session_free(struct session *session)
     free(session);
 }
 
-/* False: the session is over. */
-static bool send_quit_if_due(struct session *session)
+/* Sends QUIT once all replies have arrived. Returns false if the session should be closed. */
+static bool send_quit_if_no_reply_pending(struct session *session)
 {
     static const char quit[] = "QUIT\r\n";
 
@@ -81,26 +81,26 @@ static bool send_quit_if_due(struct session *session)
         send(session->fd, quit, sizeof quit - 1, MSG_NOSIGNAL) != (ssize_t)sizeof quit - 1) {
         return false;
     }
-    smtp_state_sent(&session->state, quit, sizeof quit - 1);
+    smtp_count_sent_commands(&session->state, quit, sizeof quit - 1);
     return true;
 }
 
-static void on_reply(evutil_socket_t fd, short what, void *arg)
+static void on_smtp_reply(evutil_socket_t fd, short what, void *arg)
 {
     struct session *session = arg;
     char bytes[1024];
     ssize_t n = what & EV_READ ? recv(fd, bytes, sizeof bytes, 0) : 0;
 
     if (n > 0) {
-        smtp_state_received(&session->state, bytes, (size_t)n);
+        smtp_count_received_replies(&session->state, bytes, (size_t)n);
     }
     if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR) || ++session->reads == QUIT_READS ||
-        !send_quit_if_due(session)) {
+        !send_quit_if_no_reply_pending(session)) {
         session_free(session);
     }
 }
 
-void smtp_quit(struct smtp_quits *quits, int fd, const struct smtp_state *state)
+void smtp_send_quit_in_background(struct smtp_quits *quits, int fd, const struct smtp_state *state)
 {
     struct session *session;
 
@@ -109,15 +109,15 @@ void smtp_quit(struct smtp_quits *quits, int fd, const struct smtp_state *state)
     }
     session = calloc(1, sizeof *session);
     *session = (struct session){.quits = quits, .state = *state, .fd = fd};
-    session->event = event_new(quits->base, fd, EV_READ | EV_PERSIST, on_reply, session);
+    session->event = event_new(quits->base, fd, EV_READ | EV_PERSIST, on_smtp_reply, session);
     DL_APPEND(quits->sessions, session);
-    if (++quits->count > QUITS_MAX || !send_quit_if_due(session) ||
+    if (++quits->count > QUITS_MAX || !send_quit_if_no_reply_pending(session) ||
         event_add(session->event, &(struct timeval){QUIT_S, 0}) != 0) {
         session_free(session);
     }
 }
 
-struct smtp_quits *smtp_quits_new(struct event_base *base)
+struct smtp_quits *smtp_quit_list_new(struct event_base *base)
 {
     struct smtp_quits *quits = calloc(1, sizeof *quits);
 
@@ -125,16 +125,16 @@ struct smtp_quits *smtp_quits_new(struct event_base *base)
     return quits;
 }
 
-void smtp_quits_free(struct smtp_quits *quits, int patience_ms)
+void smtp_finish_pending_quits_and_free(struct smtp_quits *quits, int timeout_ms)
 {
-    int64_t end_us = live_now_us() + patience_ms * INT64_C(1000);
+    int64_t end_us = live_now_us() + timeout_ms * INT64_C(1000);
 
     while (quits != NULL && quits->sessions != NULL) {
         struct pollfd first = {.fd = quits->sessions->fd, .events = POLLIN};
         int left_ms = (int)((end_us - live_now_us()) / 1000);
         bool readable = poll(&first, 1, left_ms > 0 ? left_ms : 0) > 0;
 
-        on_reply(first.fd, readable ? EV_READ : EV_TIMEOUT, quits->sessions);
+        on_smtp_reply(first.fd, readable ? EV_READ : EV_TIMEOUT, quits->sessions);
     }
     free(quits);
 }

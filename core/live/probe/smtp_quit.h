@@ -13,26 +13,26 @@
 struct event_base;
 struct smtp_quits;
 
-/* Whose turn it is in a session. Zeroed: a new connection. */
+/* Counts the commands and replies of an SMTP session. Zeroed for a new connection. */
 struct smtp_state {
     int commands, replies; /* the greeting is the first reply */
     bool quit_sent;
     bool greeted;  /* the first line began with 220 */
-    size_t column; /* in the line that is being received */
-    char head[4];  /* of that line */
+    size_t column; /* length of the reply line's prefix stored in `head` */
+    char head[4];  /* first bytes of the line being received */
 };
 
-/* Count what went over the connection. Commands are sent as whole lines. */
-void smtp_state_sent(struct smtp_state *state, const char *bytes, size_t len);
-void smtp_state_received(struct smtp_state *state, const char *bytes, size_t len);
+/* Update the counters with bytes that were sent or received. Commands must be sent as whole
+ * lines. */
+void smtp_count_sent_commands(struct smtp_state *state, const char *bytes, size_t len);
+void smtp_count_received_replies(struct smtp_state *state, const char *bytes, size_t len);
 
-struct smtp_quits *smtp_quits_new(struct event_base *base);
-/* Ends the sessions that are still open, and blocks for up to `patience_ms` to do so. NULL is fine.
- */
-void smtp_quits_free(struct smtp_quits *quits, int patience_ms);
+struct smtp_quits *smtp_quit_list_new(struct event_base *base);
+/* Ends the sessions that are still open, blocking for up to `timeout_ms`. Accepts NULL. */
+void smtp_finish_pending_quits_and_free(struct smtp_quits *quits, int timeout_ms);
 
-/* Take `fd`, wait for the replies that are due, send QUIT, and close after the reply to that, or
- * after a few seconds. An `fd` of -1 is fine. */
-void smtp_quit(struct smtp_quits *quits, int fd, const struct smtp_state *state);
+/* Takes ownership of `fd`, waits for pending replies, sends QUIT, and closes the socket after the
+ * reply or a timeout. Does nothing if `fd` is -1. */
+void smtp_send_quit_in_background(struct smtp_quits *quits, int fd, const struct smtp_state *state);
 
 #endif

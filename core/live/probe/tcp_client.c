@@ -1,20 +1,17 @@
 #include "live/probe/tcp_client.h"
 
-#include "live/internal.h"
+#include "live/request.h"
 #include "live/resolve.h"
 
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* ---- What a failed connection says ------------------------------------------------------ */
-
-enum world_outcome tcp_client_outcome(int error)
+enum world_outcome tcp_client_classify_error(int error)
 {
     switch (error) {
     case ECONNREFUSED:
@@ -30,7 +27,7 @@ enum world_outcome tcp_client_outcome(int error)
     }
 }
 
-const char *tcp_client_sentence(int error)
+const char *tcp_client_strerror(int error)
 {
     static char text[160];
 
@@ -47,34 +44,34 @@ const char *tcp_client_sentence(int error)
     case EHOSTDOWN:
         return "host unreachable";
     case ENETUNREACH:
-        return "this host has no route there";
+        return "this host has no route to the target";
     case EMFILE:
     case ENFILE:
         return "this host has no file descriptor left";
     case EADDRNOTAVAIL:
-        return "this host has no local address or port left for it";
+        return "this host has no local address or port available";
     case EPERM:
     case EACCES:
-        return "this host's own firewall forbids it";
+        return "this host's own firewall blocks the connection";
     default:
-        snprintf(text, sizeof text, "this host could not ask: %s", strerror(error));
+        snprintf(text, sizeof text, "local error on this host: %s", strerror(error));
         return text;
     }
 }
 
-void tcp_client_end_by_error(struct live_request *request, int error)
+void tcp_client_fail_request(struct live_request *request, int error)
 {
     struct world_result result = {
-        .outcome = tcp_client_outcome(error),
+        .outcome = tcp_client_classify_error(error),
         .code = -1,
-        .detail = tcp_client_sentence(error),
+        .detail = tcp_client_strerror(error),
         .refused = error == ECONNREFUSED,
     };
 
     live_request_end(request, &result);
 }
 
-void tcp_client_printable(char *line)
+void tcp_client_sanitize_line(char *line)
 {
     line[strcspn(line, "\r\n")] = 0;
     for (; *line != 0; line++) {
@@ -84,194 +81,177 @@ void tcp_client_printable(char *line)
     }
 }
 
-/* ---- A connection ----------------------------------------------------------------------- */
-
-static void dial_let_go(struct tcp_client *dial)
+static void close_client_socket(struct tcp_client *client)
 {
-    if (dial->open) {
-        event_del(&dial->event);
-        close(dial->fd);
-        dial->open = false;
+    if (client->open) {
+        event_del(&client->event);
+        close(client->fd);
+        client->open = false;
     }
 }
 
-static void dial_next(struct tcp_client *dial, int error);
+static void connect_next_address(struct tcp_client *client, int error);
 
-static void on_dial_socket(evutil_socket_t fd, short what, void *arg)
+static void on_client_socket(evutil_socket_t fd, short what, void *arg)
 {
-    struct tcp_client *dial = arg;
+    struct tcp_client *client = arg;
     int error = 0;
     socklen_t len = sizeof error;
 
-    /* One that failed can be read and written, says epoll: what can only be written has not. */
-    if (!dial->connected && what != EV_WRITE &&
+    /* epoll reports a failed connect as readable and writable, so writable alone means success. */
+    if (!client->connected && what != EV_WRITE &&
         (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0 || error != 0)) {
-        dial_next(dial, error);
+        connect_next_address(client, error);
         return;
     }
-    if (dial->sends && !dial->connected) {
-        event_del(&dial->event);
+    if (client->sends && !client->connected) {
+        event_del(&client->event);
         event_assign(
-            &dial->event, live_base(dial->request->live), fd, EV_READ | EV_PERSIST, on_dial_socket,
-            dial);
-        if (event_add(&dial->event, NULL) != 0) {
-            tcp_client_end_by_error(dial->request, errno);
+            &client->event, client->request->live->base, fd, EV_READ | EV_PERSIST, on_client_socket,
+            client);
+        if (event_add(&client->event, NULL) != 0) {
+            tcp_client_fail_request(client->request, errno);
             return;
         }
     }
-    dial->connected = true;
-    dial->ready(dial->request);
+    client->connected = true;
+    client->ready(client->request);
 }
 
-/* A firewall forgets a connection on which nothing is said, mostly after some minutes, and drops
- * what comes later: also that the other end has closed it. */
-static void keep_alive(int fd)
+/* Enables TCP keepalive, which fails the connection after three unanswered probes. */
+static void enable_keepalive(int fd, int idle_s, int interval_s)
 {
     setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int){30}, sizeof(int));
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int){10}, sizeof(int));
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
     setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &(int){3}, sizeof(int));
 }
 
-/* Begin with one address. Returns 0, or errno where that failed at once. */
-static int dial_one(struct tcp_client *dial, const struct sockaddr *address, socklen_t len)
+/* Starts connecting to one address. Returns 0, or errno if the attempt failed immediately. */
+static int connect_address(struct tcp_client *client, const struct sockaddr *address, socklen_t len)
 {
-    short wanted = EV_READ | EV_PERSIST | (dial->hears && !dial->sends ? 0 : EV_WRITE);
+    short wanted = EV_READ | EV_PERSIST | (client->receives && !client->sends ? 0 : EV_WRITE);
 
-    dial->six = address->sa_family == AF_INET6;
-    dial->fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (dial->fd < 0) {
+    client->six = address->sa_family == AF_INET6;
+    client->fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (client->fd < 0) {
         return errno;
     }
-    dial->open = true;
-    if (!dial->hears) {
-        /* tcp(7). It is reset before we acknowledge that it is there: the service is not woken, and
-         * has nobody to complain of in its log who said nothing. */
-        setsockopt(dial->fd, IPPROTO_TCP, TCP_QUICKACK, &(int){0}, sizeof(int));
+    client->open = true;
+    if (!client->receives) {
+        /* Delay the handshake's final ACK (tcp(7)), so that our reset arrives first. The service
+         * then never accepts the connection, and logs no error about a silent client. */
+        setsockopt(client->fd, IPPROTO_TCP, TCP_QUICKACK, &(int){0}, sizeof(int));
     }
-    if (dial->lasts) {
-        keep_alive(dial->fd);
+    if (client->long_lived) {
+        /* Firewalls forget an idle connection, and then drop even the other end's FIN. */
+        enable_keepalive(client->fd, 30, 10);
     }
     event_assign(
-        &dial->event, live_base(dial->request->live), dial->fd, wanted, on_dial_socket, dial);
-    if ((connect(dial->fd, address, len) != 0 && errno != EINPROGRESS) ||
-        event_add(&dial->event, NULL) != 0) {
+        &client->event, client->request->live->base, client->fd, wanted, on_client_socket, client);
+    if ((connect(client->fd, address, len) != 0 && errno != EINPROGRESS) ||
+        event_add(&client->event, NULL) != 0) {
         int error = errno;
 
-        dial_let_go(dial);
+        close_client_socket(client);
         return error;
     }
     return 0;
 }
 
-/* The next address that can be tried, else the end with what one of them said. */
-static void dial_next(struct tcp_client *dial, int error)
+/* Tries the next resolved address, or ends the request with an error if none is left. */
+static void connect_next_address(struct tcp_client *client, int error)
 {
-    dial_let_go(dial);
+    close_client_socket(client);
     for (;;) {
-        struct evutil_addrinfo *at = dial->next;
+        struct evutil_addrinfo *at = client->next;
 
-        if (tcp_client_outcome(error) == WORLD_FAIL) {
-            dial->said_no = error;
+        if (tcp_client_classify_error(error) == WORLD_FAIL) {
+            client->remote_error = error;
         }
         if (at == NULL) {
             break;
         }
-        dial->next = at->ai_next;
-        error = dial_one(dial, at->ai_addr, (socklen_t)at->ai_addrlen);
+        client->next = at->ai_next;
+        error = connect_address(client, at->ai_addr, (socklen_t)at->ai_addrlen);
         if (error == 0) {
             return;
         }
     }
-    error = dial->said_no != 0 ? dial->said_no : error;
-    tcp_client_end_by_error(dial->request, error);
+    error = client->remote_error != 0 ? client->remote_error : error;
+    tcp_client_fail_request(client->request, error);
 }
 
 static void on_resolved(void *arg, struct evutil_addrinfo *found, const char *why)
 {
-    struct tcp_client *dial = arg;
+    struct tcp_client *client = arg;
 
-    dial->resolve = NULL;
+    client->resolve = NULL;
     if (found == NULL) {
-        live_request_say(dial->request, WORLD_UNKNOWN, -1, "%s", why);
+        live_request_end_printf(client->request, WORLD_UNKNOWN, -1, "%s", why);
         return;
     }
-    dial->found = dial->next = found;
-    dial_next(dial, EADDRNOTAVAIL);
+    client->found = client->next = found;
+    connect_next_address(client, EADDRNOTAVAIL);
 }
 
 void tcp_client_start(
-    struct tcp_client *dial, struct live_request *request, const char *host, int port,
-    dial_ready_fn *ready)
+    struct tcp_client *client, struct live_request *request, const char *host, int port,
+    tcp_client_ready_fn *ready)
 {
     struct sockaddr_storage address;
     socklen_t len = 0;
     int error;
 
-    dial->request = request;
-    dial->ready = ready;
-    if (!resolve_literal(host, port, &address, &len)) {
-        dial->resolve = resolve_start(request->live, host, port, on_resolved, dial);
+    client->request = request;
+    client->ready = ready;
+    if (!resolve_parse_ip_literal(host, port, &address, &len)) {
+        client->resolve = resolve_start(request->live, host, port, on_resolved, client);
         return;
     }
-    error = dial_one(dial, (const struct sockaddr *)&address, len);
+    error = connect_address(client, (const struct sockaddr *)&address, len);
     if (error != 0) {
-        tcp_client_end_by_error(request, error);
+        tcp_client_fail_request(request, error);
     }
 }
 
-void tcp_client_end(struct tcp_client *dial, bool reset)
+void tcp_client_close(struct tcp_client *client, bool reset)
 {
     static const struct linger at_once = {.l_onoff = 1, .l_linger = 0}; /* close sends a RST */
 
-    resolve_cancel(dial->resolve);
-    if (dial->open && reset) {
-        setsockopt(dial->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    resolve_cancel(client->resolve);
+    if (client->open && reset) {
+        setsockopt(client->fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
     }
-    dial_let_go(dial);
-    if (dial->found != NULL) {
-        evutil_freeaddrinfo(dial->found);
+    close_client_socket(client);
+    if (client->found != NULL) {
+        evutil_freeaddrinfo(client->found);
     }
 }
 
-int tcp_client_detach(struct tcp_client *dial)
+int tcp_client_take_socket_fd(struct tcp_client *client)
 {
     struct sockaddr_storage other;
     socklen_t len = sizeof other;
 
-    if (!dial->open || getpeername(dial->fd, (struct sockaddr *)&other, &len) != 0) {
+    if (!client->open || getpeername(client->fd, (struct sockaddr *)&other, &len) != 0) {
         return -1;
     }
-    event_del(&dial->event);
-    dial->open = false;
-    return dial->fd;
+    event_del(&client->event);
+    client->open = false;
+    return client->fd;
 }
 
-/* A machine that dies meanwhile says nothing: its kernel is asked. */
-bool tcp_client_keeps(int fd)
+/* Aggressive TCP keepalive detects a host that loses power while the request is waiting. */
+bool tcp_client_is_connected(int fd)
 {
-    static const struct {
-        int level, name, value;
-    } options[] = {
-        {SOL_SOCKET, SO_KEEPALIVE, 1},         {IPPROTO_TCP, TCP_KEEPIDLE, 1},
-        {IPPROTO_TCP, TCP_KEEPINTVL, 1},       {IPPROTO_TCP, TCP_KEEPCNT, 3},
-        {IPPROTO_TCP, TCP_USER_TIMEOUT, 3000},
-    };
     struct sockaddr_storage other;
     socklen_t len = sizeof other;
-    size_t i;
 
     if (getpeername(fd, (struct sockaddr *)&other, &len) != 0) {
         return false;
     }
-    for (i = 0; i < sizeof options / sizeof options[0]; i++) {
-        setsockopt(
-            fd, options[i].level, options[i].name, &options[i].value, sizeof options[i].value);
-    }
+    enable_keepalive(fd, 1, 1);
+    setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){3000}, sizeof(int));
     return true;
-}
-
-bool tcp_client_is_connected(struct tcp_client *dial)
-{
-    return dial->open && tcp_client_keeps(dial->fd);
 }

@@ -1,65 +1,59 @@
-/* A TCP connection of a request's own, on the loop.
+/* An asynchronous TCP connection that belongs to one request.
  *
- * A name is looked up, and its addresses are tried one after the other. What fails ends the request
- * with a sentence that says why: WORLD_FAIL where the other side or the way to it said no,
- * WORLD_UNKNOWN where it could not be asked. */
+ * The host name is resolved, and its addresses are tried in turn. A failure ends the request with
+ * an error message: WORLD_FAIL if the remote host or the network refused or timed out,
+ * WORLD_UNKNOWN after a local error. */
 #ifndef BATON_LIVE_PROBE_TCP_CLIENT_H
 #define BATON_LIVE_PROBE_TCP_CLIENT_H
 
 #include "live/request.h"
 
-#include <event2/event_struct.h>
-
 struct resolve;
 
-/* The connection is there and, where something is to be heard, has something to read: called each
- * time that it does. May end the request. */
-typedef void dial_ready_fn(struct live_request *request);
+/* Called when the connection is established or, with `receives`, each time it is readable. May end
+ * the request. */
+typedef void tcp_client_ready_fn(struct live_request *request);
 
-struct tcp_client { /* within the request's struct; zeroed: there is none */
+struct tcp_client { /* embedded in the request's struct; zeroed if unused */
     struct live_request *request;
-    dial_ready_fn *ready;
+    tcp_client_ready_fn *ready;
     struct resolve *resolve;
-    struct evutil_addrinfo *found, *next; /* of a name; the next one to try */
+    struct evutil_addrinfo *found, *next; /* resolved addresses; the next one to try */
     struct event event;
-    int fd; /* while `open` */
+    int fd; /* valid while `open` is true */
     bool open, connected, six;
-    bool hears;  /* set before: what the other end says is wanted, and not only the connection */
-    bool sends;  /* set before, with `hears`: `ready` is also called once when it is connected */
-    bool lasts;  /* set before: it is held open for long, and nobody says anything */
-    int said_no; /* errno of an address that refused; outweighs those that can't be asked */
+    bool receives;    /* option: wait for data, not only for the connection */
+    bool sends;       /* option, with `receives`: also call `ready` once on connect */
+    bool long_lived;  /* option: the connection stays open and idle */
+    int remote_error; /* errno of a remote failure; takes priority over local errors */
 };
 
 void tcp_client_start(
-    struct tcp_client *dial, struct live_request *request, const char *host, int port,
-    dial_ready_fn *ready);
+    struct tcp_client *client, struct live_request *request, const char *host, int port,
+    tcp_client_ready_fn *ready);
 
-/* Close and free all; a zeroed one is fine. `reset`: without a farewell, so that it leaves no
- * TIME-WAIT behind. At some thousands a second that would use up our ports. */
-void tcp_client_end(struct tcp_client *dial, bool reset);
+/* Closes the connection and frees its resources; a zeroed client is accepted. With `reset`, sends a
+ * RST to avoid TIME-WAIT, which would exhaust the local ports at thousands of probes a second. */
+void tcp_client_close(struct tcp_client *client, bool reset);
 
-/* Hand the socket over to the caller. -1: there is no established connection. */
-int tcp_client_detach(struct tcp_client *dial);
+/* Transfers the socket to the caller. Returns -1 if no connection is established. */
+int tcp_client_take_socket_fd(struct tcp_client *client);
 
-/* The other end has taken the connection. From now on its machine is asked each second whether it
- * is still there. */
-bool tcp_client_is_connected(struct tcp_client *dial);
+/* Returns true if the socket is connected, and then enables TCP keepalive at 1 s intervals. */
+bool tcp_client_is_connected(int fd);
 
-/* The same of any socket. */
-bool tcp_client_keeps(int fd);
+/* Maps an errno to an outcome: WORLD_FAIL if the remote host or the network refused or timed out,
+ * WORLD_UNKNOWN for a local error, such as no route, descriptor or port. */
+enum world_outcome tcp_client_classify_error(int error);
 
-/* WORLD_FAIL where the other side or the way to it said no; WORLD_UNKNOWN where we could not
- * ask: no route, descriptor or port of our own. */
-enum world_outcome tcp_client_outcome(int error);
+/* Ends the request with the outcome and the message for the errno `error`. */
+void tcp_client_fail_request(struct live_request *request, int error);
 
-/* End the request with the outcome and the sentence of that errno. */
-void tcp_client_end_by_error(struct live_request *request, int error);
+/* Returns a message for an errno, such as "connection refused"; valid until the next call. */
+const char *tcp_client_strerror(int error);
 
-/* "connection refused"; never NULL, valid until the next call. */
-const char *tcp_client_sentence(int error);
-
-/* What a stranger said goes into logs, JSON and terminals: all that is not printable ASCII
- * becomes '?', the line ends at its first line break. */
-void tcp_client_printable(char *line);
+/* Makes untrusted text safe for logs, JSON and terminals: truncates it at the first line break, and
+ * replaces all but printable ASCII with '?'. */
+void tcp_client_sanitize_line(char *line);
 
 #endif

@@ -15,11 +15,11 @@
 #include <unistd.h>
 
 #define MUX_VERSION    4
-#define MUX_REQUEST    1 /* the number of ours: there is one a connection */
+#define MUX_REQUEST    1 /* request ID; each connection carries only one request */
 #define MUX_NO_ESCAPE  0xffffffffu
-#define MUX_PACKET_MAX 4096 /* of what a master says */
+#define MUX_PACKET_MAX 4096 /* maximum size of a packet from the master */
 
-enum mux_type { /* PROTOCOL.mux, 8 */
+enum mux_type { /* message types; see OpenSSH's PROTOCOL.mux, section 8 */
     MUX_MSG_HELLO = 0x00000001,
     MUX_C_NEW_SESSION = 0x10000002,
     MUX_S_EXIT_MESSAGE = 0x80000004,
@@ -30,58 +30,56 @@ struct mux {
     struct streams streams;
     struct event *event;
     int fd;
-    struct evbuffer *heard;
+    struct evbuffer *received;
     int code;
     int error; /* 0, or the errno of a system call that failed on this machine */
     child_done_fn *done;
     void *arg;
 };
 
-/* ---- What it is asked ------------------------------------------------------------------ */
-
-void mux_put(struct evbuffer *packet, uint32_t number)
+void mux_append_uint32(struct evbuffer *packet, uint32_t number)
 {
     number = htonl(number);
     evbuffer_add(packet, &number, sizeof number);
 }
 
-void mux_put_text(struct evbuffer *packet, const char *text)
+void mux_append_string(struct evbuffer *packet, const char *text)
 {
-    mux_put(packet, (uint32_t)strlen(text));
+    mux_append_uint32(packet, (uint32_t)strlen(text));
     evbuffer_add(packet, text, strlen(text));
 }
 
-void mux_put_hello(struct evbuffer *packet)
+void mux_append_hello(struct evbuffer *packet)
 {
-    mux_put(packet, 8);
-    mux_put(packet, MUX_MSG_HELLO);
-    mux_put(packet, MUX_VERSION);
+    mux_append_uint32(packet, 8);
+    mux_append_uint32(packet, MUX_MSG_HELLO);
+    mux_append_uint32(packet, MUX_VERSION);
 }
 
-static void put_session(struct evbuffer *packet, const char *command)
+static void append_session_request(struct evbuffer *packet, const char *command)
 {
     int i;
 
-    mux_put(packet, MUX_C_NEW_SESSION);
-    mux_put(packet, MUX_REQUEST);
-    mux_put_text(packet, "");
+    mux_append_uint32(packet, MUX_C_NEW_SESSION);
+    mux_append_uint32(packet, MUX_REQUEST);
+    mux_append_string(packet, "");
     for (i = 0; i < 4; i++) {
-        mux_put(packet, 0); /* no terminal, X11, agent; no subsystem */
+        mux_append_uint32(packet, 0); /* no terminal, X11 or agent forwarding, or subsystem */
     }
-    mux_put(packet, MUX_NO_ESCAPE);
-    mux_put_text(packet, "");
-    mux_put_text(packet, command);
+    mux_append_uint32(packet, MUX_NO_ESCAPE);
+    mux_append_string(packet, "");
+    mux_append_string(packet, command);
 }
 
-/* Sends the whole request, which fits into the socket's buffer. False: errno says why not. */
-static bool mux_ask(int fd, const char *command)
+/* Sends the session request, which fits into the socket buffer. Returns false with errno set. */
+static bool send_session_request(int fd, const char *command)
 {
     struct evbuffer *session = evbuffer_new(), *all = evbuffer_new();
     bool ok = true;
 
-    put_session(session, command);
-    mux_put_hello(all);
-    mux_put(all, (uint32_t)evbuffer_get_length(session));
+    append_session_request(session, command);
+    mux_append_hello(all);
+    mux_append_uint32(all, (uint32_t)evbuffer_get_length(session));
     evbuffer_add_buffer(all, session);
     while (ok && evbuffer_get_length(all) > 0) {
         ssize_t sent = send(fd, evbuffer_pullup(all, -1), evbuffer_get_length(all), MSG_NOSIGNAL);
@@ -93,7 +91,7 @@ static bool mux_ask(int fd, const char *command)
     return ok;
 }
 
-static bool give_descriptor(int fd, int given)
+static bool send_descriptor(int fd, int given)
 {
     union {
         struct cmsghdr head;
@@ -116,34 +114,32 @@ static bool give_descriptor(int fd, int given)
     return sendmsg(fd, &message, MSG_NOSIGNAL) == 1;
 }
 
-/* ---- What it answers ------------------------------------------------------------------- */
-
 static void mux_free(struct mux *mux)
 {
     streams_free(&mux->streams);
     event_free(mux->event);
-    evbuffer_free(mux->heard);
+    evbuffer_free(mux->received);
     if (mux->fd >= 0) {
         close(mux->fd);
     }
     free(mux);
 }
 
-/* Any other errno is this machine's own trouble, and says nothing about the master or sshd. */
-static bool means_master_is_gone(int error)
+/* Returns true if the errno means that the ssh master has exited; other errors are local. */
+static bool is_master_gone_error(int error)
 {
     return error == ENOENT || error == ECONNREFUSED || error == ECONNRESET || error == EPIPE;
 }
 
-/* The master has closed the connection: whatever the command said was written before. */
-static void over(struct mux *mux)
+/* Reports the result after the master has closed the connection; all output precedes that. */
+static void finish_mux_session(struct mux *mux)
 {
     struct child_result result = {.code = mux->code};
     char text[160];
 
     event_del(mux->event);
     streams_drain(&mux->streams);
-    streams_peek(&mux->streams, &result);
+    streams_peek_output(&mux->streams, &result);
     if (mux->error != 0) {
         snprintf(text, sizeof text, "on the controller: %s", strerror(mux->error));
         result.code = SSH_FAILED;
@@ -154,58 +150,57 @@ static void over(struct mux *mux)
     mux_free(mux);
 }
 
-/* The next whole packet. False: there is none yet. */
-static bool mux_take(struct mux *mux, uint32_t packet[3])
+/* Reads the first three numbers of the next packet. Returns false if no packet is complete. */
+static bool read_mux_packet(struct mux *mux, uint32_t packet[3])
 {
-    size_t len = evbuffer_get_length(mux->heard);
+    size_t len = evbuffer_get_length(mux->received);
     uint32_t size = 0;
     int i;
 
     memset(packet, 0, 3 * sizeof packet[0]);
-    if (evbuffer_copyout(mux->heard, &size, sizeof size) != sizeof size ||
+    if (evbuffer_copyout(mux->received, &size, sizeof size) != sizeof size ||
         len < sizeof size + ntohl(size)) {
         return false;
     }
     size = ntohl(size);
-    evbuffer_drain(mux->heard, sizeof size);
-    evbuffer_copyout(mux->heard, packet, size < 3 * sizeof packet[0] ? size : 3 * sizeof packet[0]);
-    evbuffer_drain(mux->heard, size);
+    evbuffer_drain(mux->received, sizeof size);
+    evbuffer_copyout(
+        mux->received, packet, size < 3 * sizeof packet[0] ? size : 3 * sizeof packet[0]);
+    evbuffer_drain(mux->received, size);
     for (i = 0; i < 3; i++) {
         packet[i] = ntohl(packet[i]);
     }
     return true;
 }
 
-static void on_heard(evutil_socket_t fd, short what, void *arg)
+static void on_mux_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct mux *mux = arg;
-    uint32_t packet[3]; /* type, number, and the exit code where it has one */
-    int got = mux->error == 0 ? evbuffer_read(mux->heard, fd, MUX_PACKET_MAX) : 0;
+    uint32_t packet[3]; /* type, request or session ID, and exit code if any */
+    int got = mux->error == 0 ? evbuffer_read(mux->received, fd, MUX_PACKET_MAX) : 0;
 
     (void)what;
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    if (got < 0 && !means_master_is_gone(errno)) {
+    if (got < 0 && !is_master_gone_error(errno)) {
         mux->error = errno;
     }
-    while (mux_take(mux, packet)) {
+    while (read_mux_packet(mux, packet)) {
         if (packet[0] == MUX_S_SESSION_OPENED) {
-            mux->code = SSH_FAILED; /* until it says how the command ended */
+            mux->code = SSH_FAILED; /* until the master reports the exit code */
         } else if (packet[0] == MUX_S_EXIT_MESSAGE) {
             mux->code = (int)packet[2];
         }
-        /* Whatever else it says, it refuses, and we close. */
+        /* Any other first reply means that the ssh master refused the session. */
         if (packet[0] != MUX_MSG_HELLO && mux->code == MUX_NOT_OPENED) {
             got = 0;
         }
     }
-    if (got <= 0 || evbuffer_get_length(mux->heard) > MUX_PACKET_MAX) {
-        over(mux);
+    if (got <= 0 || evbuffer_get_length(mux->received) > MUX_PACKET_MAX) {
+        finish_mux_session(mux);
     }
 }
-
-/* ---- Life -------------------------------------------------------------------------------- */
 
 int mux_connect(const char *socket_path)
 {
@@ -220,7 +215,7 @@ int mux_connect(const char *socket_path)
     return fd;
 }
 
-struct mux *mux_start(
+struct mux *mux_start_remote_command(
     struct event_base *base, const char *socket_path, const char *command,
     const struct child_setup *setup)
 {
@@ -234,15 +229,16 @@ struct mux *mux_start(
     mux->done = setup->done;
     mux->arg = setup->arg;
     mux->fd = mux_connect(socket_path);
-    mux->heard = evbuffer_new();
-    mux->event = event_new(base, mux->fd, EV_READ | EV_PERSIST, on_heard, mux);
-    ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0 && spawn_pipes_make(&pipes, NULL) &&
-         streams_watch(&mux->streams, setup, &pipes) && mux_ask(mux->fd, command) &&
-         give_descriptor(mux->fd, pipes.in[0]) && give_descriptor(mux->fd, pipes.out[1]) &&
-         give_descriptor(mux->fd, pipes.err[1]); /* with the last one it runs */
+    mux->received = evbuffer_new();
+    mux->event = event_new(base, mux->fd, EV_READ | EV_PERSIST, on_mux_readable, mux);
+    ok = mux->fd >= 0 && event_add(mux->event, NULL) == 0 && spawn_pipes_create(&pipes, NULL) &&
+         streams_register_pipe_events(&mux->streams, setup, &pipes) &&
+         send_session_request(mux->fd, command) && send_descriptor(mux->fd, pipes.in[0]) &&
+         send_descriptor(mux->fd, pipes.out[1]) &&
+         send_descriptor(mux->fd, pipes.err[1]); /* the command starts after the third descriptor */
     mux->error = ok ? 0 : errno != 0 ? errno : EIO;
     spawn_pipes_close(&pipes);
-    if (means_master_is_gone(mux->error)) {
+    if (is_master_gone_error(mux->error)) {
         mux_free(mux);
         return NULL;
     }
@@ -254,10 +250,10 @@ struct mux *mux_start(
 
 bool mux_write_stdin(struct mux *mux, const char *text, size_t len)
 {
-    return streams_write(&mux->streams, text, len);
+    return streams_queue_stdin_data(&mux->streams, text, len);
 }
 
-void mux_stop(struct mux *mux)
+void mux_close_session(struct mux *mux)
 {
     if (mux != NULL) {
         mux_free(mux);

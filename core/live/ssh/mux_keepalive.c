@@ -11,12 +11,12 @@
 #include <unistd.h>
 
 #define MUX_C_PROXY       0x1000000f
-#define MUX_REPLIES       2 /* to the hello and to MUX_C_PROXY; then the server's messages follow */
+#define MUX_REPLIES       2 /* master's replies (hello, MUX_C_PROXY) before sshd's messages */
 #define WRITES_MAX        4
 #define KEEPALIVE_IN_MAX  4096
-#define KEEPALIVE_PACKETS 32768 /* the least that RFC 4253, 6.1 allows; none is ever sent */
+#define KEEPALIVE_PACKETS 32768 /* maximum packet size; the minimum that RFC 4253, 6.1 allows */
 
-enum message { /* RFC 4254, 9 */
+enum message { /* SSH message numbers (RFC 4254, 9) */
     CHANNEL_OPEN = 90,
     CHANNEL_OPEN_CONFIRMATION = 91,
     CHANNEL_OPEN_FAILURE = 92,
@@ -31,14 +31,14 @@ struct mux_keepalive {
     struct event *readable;
     struct evbuffer *in, *body;
     int replies;
-    uint32_t channel; /* the server's number for it */
+    uint32_t channel; /* the server's number for the channel */
     bool pending, closed;
-    mux_keepalive_fn *heard;
+    mux_keepalive_fn *on_reply;
     void *arg;
 };
 
-/* Also after a short or interrupted write. False: not all of `body` was written. */
-static bool write_body(struct mux_keepalive *keepalive)
+/* Writes `body`, retrying after short or interrupted writes. Returns false if bytes remain. */
+static bool flush_keepalive_buffer(struct mux_keepalive *keepalive)
 {
     for (int i = 0; i < WRITES_MAX && evbuffer_get_length(keepalive->body) > 0; i++) {
         evbuffer_write(keepalive->body, keepalive->fd);
@@ -46,16 +46,16 @@ static bool write_body(struct mux_keepalive *keepalive)
     return evbuffer_get_length(keepalive->body) == 0;
 }
 
-/* Send `body` as a message. It always fits into the socket's buffer; if the master has gone, the
- * next read says so. */
-static void send_message(struct mux_keepalive *keepalive, enum message type)
+/* Sends `body` as an SSH message. It always fits into the socket buffer; if the master has exited,
+ * the next read detects that. */
+static void send_ssh_message(struct mux_keepalive *keepalive, enum message type)
 {
     uint32_t len = htonl((uint32_t)evbuffer_get_length(keepalive->body) + 2);
     const uint8_t head[] = {0, (uint8_t)type}; /* no padding */
 
     evbuffer_prepend(keepalive->body, head, sizeof head);
     evbuffer_prepend(keepalive->body, &len, sizeof len);
-    write_body(keepalive);
+    flush_keepalive_buffer(keepalive);
     evbuffer_drain(keepalive->body, evbuffer_get_length(keepalive->body));
 }
 
@@ -63,10 +63,10 @@ void mux_keepalive_send(struct mux_keepalive *keepalive)
 {
     if (!keepalive->pending && !keepalive->closed) {
         keepalive->pending = true;
-        mux_put(keepalive->body, keepalive->channel);
-        mux_put_text(keepalive->body, "keepalive@openssh.com");
+        mux_append_uint32(keepalive->body, keepalive->channel);
+        mux_append_string(keepalive->body, "keepalive@openssh.com");
         evbuffer_add(keepalive->body, "\1", 1); /* want reply */
-        send_message(keepalive, CHANNEL_REQUEST);
+        send_ssh_message(keepalive, CHANNEL_REQUEST);
     }
 }
 
@@ -83,8 +83,9 @@ static uint32_t read_uint32(const uint8_t *bytes)
     return ntohl(number);
 }
 
-/* The length of the padding, the type, our channel, and what the type has. True: an answer. */
-static bool parse_message(struct mux_keepalive *keepalive, const uint8_t *message, size_t len)
+/* Parses an SSH message (padding length, type, channel, payload). Returns true for a reply. */
+static bool handle_ssh_channel_message(
+    struct mux_keepalive *keepalive, const uint8_t *message, size_t len)
 {
     switch (len >= 6 ? message[1] : CHANNEL_CLOSE) {
     case CHANNEL_OPEN_CONFIRMATION:
@@ -96,8 +97,8 @@ static bool parse_message(struct mux_keepalive *keepalive, const uint8_t *messag
     case CHANNEL_REQUEST: /* sshd's ClientAliveInterval uses any open channel */
         if (len > 10 && read_uint32(message + 6) < len - 10 &&
             message[10 + read_uint32(message + 6)] != 0) {
-            mux_put(keepalive->body, keepalive->channel);
-            send_message(keepalive, CHANNEL_FAILURE);
+            mux_append_uint32(keepalive->body, keepalive->channel);
+            send_ssh_message(keepalive, CHANNEL_FAILURE);
         }
         return false;
     case CHANNEL_OPEN_FAILURE:
@@ -109,7 +110,7 @@ static bool parse_message(struct mux_keepalive *keepalive, const uint8_t *messag
     }
 }
 
-/* All complete packets. True: one was an answer. */
+/* Parses all complete packets in the input buffer. Returns true if any was a reply from sshd. */
 static bool parse_packets(struct mux_keepalive *keepalive)
 {
     bool answered = false;
@@ -124,13 +125,13 @@ static bool parse_packets(struct mux_keepalive *keepalive)
         if (keepalive->replies < MUX_REPLIES) {
             keepalive->replies++;
         } else {
-            answered = parse_message(keepalive, packet + 4, size) || answered;
+            answered = handle_ssh_channel_message(keepalive, packet + 4, size) || answered;
         }
         evbuffer_drain(keepalive->in, 4 + size);
     }
 }
 
-static void on_master_data(evutil_socket_t fd, short what, void *arg)
+static void on_ssh_master_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct mux_keepalive *keepalive = arg;
     int got = evbuffer_read(keepalive->in, fd, KEEPALIVE_IN_MAX);
@@ -141,39 +142,40 @@ static void on_master_data(evutil_socket_t fd, short what, void *arg)
     if (failed || keepalive->closed || evbuffer_get_length(keepalive->in) > KEEPALIVE_IN_MAX) {
         keepalive->closed = true;
         event_del(keepalive->readable);
-        keepalive->heard(keepalive->arg, false);
+        keepalive->on_reply(keepalive->arg, false);
     } else if (answered) {
         keepalive->pending = false;
-        keepalive->heard(keepalive->arg, true);
+        keepalive->on_reply(keepalive->arg, true);
     }
 }
 
 struct mux_keepalive *mux_keepalive_new(
-    struct event_base *base, const char *socket, mux_keepalive_fn *heard, void *arg)
+    struct event_base *base, const char *socket, mux_keepalive_fn *on_reply, void *arg)
 {
     struct mux_keepalive *keepalive = calloc(1, sizeof *keepalive);
 
     keepalive->fd = mux_connect(socket);
     keepalive->readable =
-        event_new(base, keepalive->fd, EV_READ | EV_PERSIST, on_master_data, keepalive);
+        event_new(base, keepalive->fd, EV_READ | EV_PERSIST, on_ssh_master_readable, keepalive);
     keepalive->in = evbuffer_new();
     keepalive->body = evbuffer_new();
     keepalive->pending = true;
-    keepalive->heard = heard;
+    keepalive->on_reply = on_reply;
     keepalive->arg = arg;
-    mux_put_hello(keepalive->body);
-    mux_put(keepalive->body, 8);
-    mux_put(keepalive->body, MUX_C_PROXY);
-    mux_put(keepalive->body, 1); /* the number of the request */
-    if (keepalive->fd < 0 || !write_body(keepalive) || event_add(keepalive->readable, NULL) != 0) {
+    mux_append_hello(keepalive->body);
+    mux_append_uint32(keepalive->body, 8);
+    mux_append_uint32(keepalive->body, MUX_C_PROXY);
+    mux_append_uint32(keepalive->body, 1); /* request ID */
+    if (keepalive->fd < 0 || !flush_keepalive_buffer(keepalive) ||
+        event_add(keepalive->readable, NULL) != 0) {
         mux_keepalive_free(keepalive);
         return NULL;
     }
-    mux_put_text(keepalive->body, "session");
-    mux_put(keepalive->body, 0); /* our number for the channel */
-    mux_put(keepalive->body, 0); /* window */
-    mux_put(keepalive->body, KEEPALIVE_PACKETS);
-    send_message(keepalive, CHANNEL_OPEN);
+    mux_append_string(keepalive->body, "session");
+    mux_append_uint32(keepalive->body, 0); /* sender channel number */
+    mux_append_uint32(keepalive->body, 0); /* initial window size */
+    mux_append_uint32(keepalive->body, KEEPALIVE_PACKETS);
+    send_ssh_message(keepalive, CHANNEL_OPEN);
     return keepalive;
 }
 

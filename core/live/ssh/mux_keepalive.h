@@ -1,10 +1,10 @@
-/* A round trip to sshd on a master's connection, without a command.
+/* Checks that sshd responds on a master's connection, without running a command.
  *
- * In its proxy mode (PROTOCOL.mux, 7) a master passes on messages of the connection protocol
- * (RFC 4254). This module opens a session channel, starts nothing in it, and sends channel requests
- * named keepalive@openssh.com, which any server must answer. So the check starts no process on the
- * node, writes nothing to its log, and works with any shell and any restriction of the key. It
- * counts as one of sshd's MaxSessions. */
+ * In proxy mode (PROTOCOL.mux, 7) a master forwards messages of the SSH connection protocol (RFC
+ * 4254). This module opens a session channel, starts nothing in it, and sends channel requests
+ * named keepalive@openssh.com, which every server must answer. So the check starts no process on
+ * the node, writes nothing to its log, and works with any shell and any key restriction. The
+ * channel counts towards sshd's MaxSessions. */
 #ifndef BATON_LIVE_SSH_MUX_KEEPALIVE_H
 #define BATON_LIVE_SSH_MUX_KEEPALIVE_H
 
@@ -13,17 +13,17 @@
 struct event_base;
 struct mux_keepalive;
 
-/* `answered`: the channel was opened, or a request was answered. Otherwise the channel is closed,
- * and this is the last call. May free the keepalive. */
+/* Called with `answered` true when the channel has opened or a keepalive was answered, and a last
+ * time with false when the channel has closed. May free the keepalive. */
 typedef void mux_keepalive_fn(void *arg, bool answered);
 
-/* Open the channel. NULL: the master at `socket` can't be reached. */
+/* Opens the keepalive channel. Returns NULL if the master at `socket` can't be reached. */
 struct mux_keepalive *mux_keepalive_new(
-    struct event_base *base, const char *socket, mux_keepalive_fn *heard, void *arg);
-/* Only together with the master: OpenSSH exits if a channel is left half open. NULL is fine. */
+    struct event_base *base, const char *socket, mux_keepalive_fn *on_reply, void *arg);
+/* Frees a keepalive, or NULL. Stop the master too: OpenSSH exits on a half-open channel. */
 void mux_keepalive_free(struct mux_keepalive *keepalive);
 
-/* Send a request, unless an answer is still pending. */
+/* Sends a keepalive request, unless the previous one is still unanswered. */
 void mux_keepalive_send(struct mux_keepalive *keepalive);
 bool mux_keepalive_is_pending(const struct mux_keepalive *keepalive);
 

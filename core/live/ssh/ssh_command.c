@@ -7,8 +7,8 @@
 
 #define SSH_TEXT_MAX 512
 
-/* The only two characters that mean something within single quotes and after them. */
-char *ssh_quote(const char *const *argv)
+/* Within single quotes, only the single quote itself needs escaping. */
+char *ssh_shell_quote_argv(const char *const *argv)
 {
     size_t size = 1;
     char *line, *at;
@@ -16,17 +16,14 @@ char *ssh_quote(const char *const *argv)
     int i;
 
     for (i = 0; argv[i] != NULL; i++) {
-        size += 3;
-        for (c = argv[i]; *c != 0; c++) {
-            size += *c == '\'' ? 4 : 1;
-        }
+        size += 4 * strlen(argv[i]) + 3;
     }
     line = at = malloc(size);
     for (i = 0; argv[i] != NULL; i++) {
         if (i > 0) {
             *at++ = ' ';
         }
-        /* cppcheck-suppress uninitdata ; this is where it is written */
+        /* cppcheck-suppress uninitdata ; the buffer is being written, not read */
         *at++ = '\'';
         for (c = argv[i]; *c != 0; c++) {
             if (*c == '\'') {
@@ -41,20 +38,21 @@ char *ssh_quote(const char *const *argv)
     return line;
 }
 
-void ssh_words_add(struct ssh_words *words, const char *word)
+void ssh_args_add(struct ssh_args *args, const char *arg)
 {
-    assert(words->count < SSH_WORDS_MAX);
-    words->word[words->count++] = strdup(word);
+    assert(args->count < SSH_ARGS_MAX);
+    args->arg[args->count++] = strdup(arg);
 }
 
-void ssh_words_option(struct ssh_words *words, const char *option)
+void ssh_args_add_option(struct ssh_args *args, const char *option)
 {
-    ssh_words_add(words, "-o");
-    ssh_words_add(words, option);
+    ssh_args_add(args, "-o");
+    ssh_args_add(args, option);
 }
 
-/* A file as the value of an option: ssh splits values at blanks and expands "%". */
-static void add_file(struct ssh_words *words, const char *option, const char *file)
+/* Adds an option whose value is a path, quoted because ssh splits values at spaces and expands
+ * "%". */
+static void add_path_option(struct ssh_args *args, const char *option, const char *file)
 {
     char text[SSH_TEXT_MAX * 2];
     size_t n = (size_t)snprintf(text, sizeof text, "%s=\"", option);
@@ -69,54 +67,54 @@ static void add_file(struct ssh_words *words, const char *option, const char *fi
     }
     text[n++] = '"';
     text[n] = 0;
-    ssh_words_option(words, text);
+    ssh_args_add_option(args, text);
 }
 
-/* What leads to the node. The command line wins over any ssh_config. */
-void ssh_words_add_login(struct ssh_words *words, const struct config_node *node)
+void ssh_args_add_connection_options(struct ssh_args *args, const struct config_node *node)
 {
     static const char *const always[] = {
         "BatchMode=yes", "StrictHostKeyChecking=yes", "LogLevel=ERROR", "ForwardAgent=no",
         "ForwardX11=no", "ClearAllForwardings=yes", "PermitLocalCommand=no", "UpdateHostKeys=no",
         "RequestTTY=no", "RemoteCommand=none", "EscapeChar=none", "ControlPersist=no",
-        /* Their product also limits each step of a login. ssh_pool.c notices silence sooner. */
+        /* ServerAliveInterval times ServerAliveCountMax also limits each step of a login.
+         * ssh_pool.c detects a dead connection sooner. */
         "ServerAliveInterval=10", "ServerAliveCountMax=3",
-        "ConnectTimeout=30", /* also the wait for the version of an sshd that is overloaded */
+        "ConnectTimeout=30", /* also limits the wait for an overloaded sshd's banner */
     };
     char port[32];
     size_t i;
 
     for (i = 0; i < sizeof always / sizeof always[0]; i++) {
-        ssh_words_option(words, always[i]);
+        ssh_args_add_option(args, always[i]);
     }
     if (node->ssh.config != NULL) {
-        ssh_words_add(words, "-F");
-        ssh_words_add(words, node->ssh.config);
+        ssh_args_add(args, "-F");
+        ssh_args_add(args, node->ssh.config);
     }
     if (node->ssh.identity != NULL) {
-        add_file(words, "IdentityFile", node->ssh.identity);
-        ssh_words_option(words, "IdentitiesOnly=yes");
+        add_path_option(args, "IdentityFile", node->ssh.identity);
+        ssh_args_add_option(args, "IdentitiesOnly=yes");
     }
     if (node->ssh.known_hosts != NULL) {
-        add_file(words, "UserKnownHostsFile", node->ssh.known_hosts);
-        ssh_words_option(words, "GlobalKnownHostsFile=/dev/null");
+        add_path_option(args, "UserKnownHostsFile", node->ssh.known_hosts);
+        ssh_args_add_option(args, "GlobalKnownHostsFile=/dev/null");
     }
     if (node->ssh.port > 0) {
         snprintf(port, sizeof port, "%d", node->ssh.port);
-        ssh_words_add(words, "-p");
-        ssh_words_add(words, port);
+        ssh_args_add(args, "-p");
+        ssh_args_add(args, port);
     }
     if (node->ssh.user != NULL) {
-        ssh_words_add(words, "-l");
-        ssh_words_add(words, node->ssh.user);
+        ssh_args_add(args, "-l");
+        ssh_args_add(args, node->ssh.user);
     }
 }
 
-void ssh_words_free(struct ssh_words *words)
+void ssh_args_free(struct ssh_args *args)
 {
     int i;
 
-    for (i = 0; i < words->count; i++) {
-        free(words->word[i]);
+    for (i = 0; i < args->count; i++) {
+        free(args->arg[i]);
     }
 }

@@ -1,24 +1,24 @@
-/* The command line of OpenSSH's client. */
+/* Builds the command line of the OpenSSH client. */
 #ifndef BATON_LIVE_SSH_SSH_COMMAND_H
 #define BATON_LIVE_SSH_SSH_COMMAND_H
 
 #include "config/config.h"
 
-#define SSH_WORDS_MAX 64
-#define SSH_FAILED    255 /* the exit code by which ssh reports its own failure */
+#define SSH_ARGS_MAX 64
+#define SSH_FAILED   255 /* exit code with which ssh reports its own failure */
 
-struct ssh_words { /* zeroed: there are none */
+struct ssh_args { /* argument vector; empty if zeroed */
     int count;
-    char *word[SSH_WORDS_MAX + 1]; /* owned; ends with NULL */
+    char *arg[SSH_ARGS_MAX + 1]; /* malloc'd strings; NULL-terminated */
 };
 
-void ssh_words_add(struct ssh_words *words, const char *word);
-void ssh_words_option(struct ssh_words *words, const char *option); /* "-o" and the option */
-/* What leads to the node, without its name. The command line wins over any ssh_config. */
-void ssh_words_add_login(struct ssh_words *words, const struct config_node *node);
-void ssh_words_free(struct ssh_words *words);
+void ssh_args_add(struct ssh_args *args, const char *arg);
+void ssh_args_add_option(struct ssh_args *args, const char *option); /* adds "-o" and `option` */
+/* Adds the node's login options, but not its host name. The options override any ssh_config. */
+void ssh_args_add_connection_options(struct ssh_args *args, const struct config_node *node);
+void ssh_args_free(struct ssh_args *args);
 
-/* argv as one line for a shell: each word in single quotes. malloc'd. */
-char *ssh_quote(const char *const *argv);
+/* Joins argv into a malloc'd shell command line, with each argument in single quotes. */
+char *ssh_shell_quote_argv(const char *const *argv);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a failure of ssh itself means, and what to do about it. */
+/* Turns the errors of the ssh client into messages with advice. */
 #include "live/ssh/ssh_pool.h"
 
 #include <errno.h>
@@ -9,8 +9,8 @@
 
 #define SSH_PORT 22
 
-/* ssh-keygen -R makes the file its caller's, closed to others. */
-static bool is_closed(const struct ssh *ssh, const char *file)
+/* Returns true if ssh's user can't read the file, as after another user ran `ssh-keygen -R`. */
+static bool is_unreadable(const struct ssh *ssh, const char *file)
 {
     struct stat info;
 
@@ -21,7 +21,7 @@ static bool is_closed(const struct ssh *ssh, const char *file)
            (info.st_mode & (info.st_uid == ssh->uid ? S_IRUSR : S_IRGRP | S_IROTH)) == 0;
 }
 
-void ssh_explain(
+void ssh_format_error(
     const struct ssh_endpoint *endpoint, const char *name, const char *err, size_t err_len,
     char *text, size_t size)
 {
@@ -29,8 +29,8 @@ void ssh_explain(
         endpoint->known_hosts != NULL ? endpoint->known_hosts : endpoint->ssh->known_hosts;
     char line[200], host[300];
 
-    child_last_line(err, err_len, line, sizeof line);
-    /* As known_hosts names it. */
+    child_copy_last_line(err, err_len, line, sizeof line);
+    /* Format the host as it appears in known_hosts. */
     if (endpoint->port > 0 && endpoint->port != SSH_PORT) {
         snprintf(host, sizeof host, "[%s]:%d", endpoint->host, endpoint->port);
     } else {
@@ -39,16 +39,16 @@ void ssh_explain(
     if (strstr(err, "REMOTE HOST IDENTIFICATION HAS CHANGED") != NULL) {
         snprintf(
             text, size,
-            "host key of %s has changed: it was reinstalled, or somebody intercepts the "
-            "connection; when you know which, fix known_hosts %s (ssh-keygen -R %s -f %s)",
+            "host key of %s has changed: the node was reinstalled, or the connection is being "
+            "intercepted. Verify the key, then update known_hosts %s (ssh-keygen -R %s -f %s)",
             name, known, host, known);
     } else if (
         strstr(err, "Host key verification failed") != NULL && endpoint->known_hosts != NULL &&
-        is_closed(endpoint->ssh, known)) {
+        is_unreadable(endpoint->ssh, known)) {
         snprintf(
             text, size,
-            "host key of %s can't be compared: the daemon's user can't read known_hosts: "
-            "chown %u %s",
+            "host key of %s can't be verified: the daemon's user can't read known_hosts: chown %u "
+            "%s",
             name, (unsigned)endpoint->ssh->uid, known);
     } else if (strstr(err, "Host key verification failed") != NULL) {
         snprintf(
@@ -81,13 +81,13 @@ void ssh_explain(
     }
 }
 
-void ssh_explain_login(
+void ssh_format_login_error(
     const struct ssh_endpoint *endpoint, const char *name, bool earlier, char *text, size_t size)
 {
     const struct ssh_login *login = &endpoint->login;
     size_t len;
 
-    ssh_explain(endpoint, name, login->errors, strlen(login->errors), text, size);
+    ssh_format_error(endpoint, name, login->errors, strlen(login->errors), text, size);
     len = strlen(text);
     if (earlier) {
         snprintf(

@@ -1,4 +1,4 @@
-/* One login of a master: its progress, its failure, and the pause after that. */
+/* Runs the login of one ssh master, tracks its progress, and backs off after a failure. */
 #include "live/ssh/ssh_pool.h"
 
 #include "live/request.h"
@@ -10,18 +10,18 @@
 #include <unistd.h>
 
 #define SECOND_US INT64_C(1000000)
-#define SYN_US    (5 * SECOND_US) /* the kernel's retransmissions become rare after this */
+#define SYN_US    (5 * SECOND_US) /* the kernel retransmits a SYN only rarely after this */
 
-/* sshd's penalties add up only if they come faster than they expire: 1 s for a connection without
- * an attempt to authenticate, 5 s for one with a failed attempt (sshd_config(5)). */
+/* Back-off after a broken login. sshd's penalties accumulate only if they come faster than they
+ * expire: 1 s without an authentication attempt, 5 s after a failed one (sshd_config(5)). */
 #define PAUSE_DROPPED_S 2
 #define PAUSE_BROKEN_S  6
 
-/* After the first, second and later refusals in a row. No 10 minutes hold more than 4 logins, and
- * fail2ban's default is to ban at the fifth. */
+/* Back-off after the first, second and later consecutive refusals. This allows at most 4 logins in
+ * 10 minutes; by default fail2ban bans at the fifth. */
 static const int pause_refused_s[] = {10, 60, 300};
 
-/* Errors that will come again until somebody changes a key or a configuration. */
+/* Errors of ssh that persist until a key or the configuration is changed. */
 static const char *const refusals[] = {
     "Permission denied (",
     "Host key verification failed",
@@ -29,7 +29,7 @@ static const char *const refusals[] = {
     "Unable to negotiate",
 };
 
-/* The debug messages that the option LogVerbose selects below. */
+/* The ssh debug messages that mark the stages of a login. The LogVerbose option enables them. */
 static const struct {
     const char *phrase;
     enum ssh_login_stage stage;
@@ -40,12 +40,12 @@ static const struct {
     {": Remote protocol version ", SSH_LOGIN_GREETED},
 };
 
-/* ssh's environment: the default one and, where there is one, the agent. */
-static const char *const *environment(void)
+/* Returns the environment for ssh: the default environment, plus SSH_AUTH_SOCK if it is set. */
+static const char *const *build_ssh_environment(void)
 {
     static char agent[256];
     static const char *env[16];
-    const char *const *common = spawn_environment();
+    const char *const *common = spawn_build_default_environment();
     const char *socket = getenv("SSH_AUTH_SOCK");
     int n;
 
@@ -60,8 +60,8 @@ static const char *const *environment(void)
     return env;
 }
 
-/* Changes when the key or known_hosts is edited, replaced or given other permissions. */
-static int64_t hash_files(const struct ssh_endpoint *endpoint)
+/* Returns a hash that changes with the content or permissions of the key or of known_hosts. */
+static int64_t hash_key_file_change_times(const struct ssh_endpoint *endpoint)
 {
     const char *files[] = {
         endpoint->identity,
@@ -77,18 +77,18 @@ static int64_t hash_files(const struct ssh_endpoint *endpoint)
     return hash;
 }
 
-static void add_error(struct ssh_login *login, const char *line)
+static void append_login_error(struct ssh_login *login, const char *line)
 {
     size_t len = strlen(login->errors);
 
     if (len + strlen(line) + 2 > sizeof login->errors) {
-        len /= 2; /* the first lines and the last one say the most */
+        len /= 2; /* keep the first lines and the last, which matter most */
     }
     snprintf(login->errors + len, sizeof login->errors - len, "\n%s", line);
 }
 
-/* "Connecting to server01 [192.0.2.1] port 22." */
-static void parse_address(struct ssh_login *login, const char *text)
+/* Extracts the address and port from "Connecting to server01 [192.0.2.1] port 22." */
+static void parse_connected_address(struct ssh_login *login, const char *text)
 {
     const char *begin = strchr(text, '['), *end = strstr(text, "] port ");
 
@@ -98,18 +98,18 @@ static void parse_address(struct ssh_login *login, const char *text)
     }
 }
 
-/* With LogVerbose, a message begins with "file.c:function():line (pid=N): ". */
-static const char *skip_origin(const char *line)
+/* Skips the prefix "file.c:function():line (pid=N): " that LogVerbose adds to a message. */
+static const char *skip_log_prefix(const char *line)
 {
     const char *origin = strstr(line, "():"), *end = strstr(line, "): ");
 
     return origin != NULL && end != NULL && origin < end ? end + strlen("): ") : line;
 }
 
-static void parse_line(struct ssh_login *login, const char *line)
+static void parse_ssh_log_line(struct ssh_login *login, const char *line)
 {
     if (strncmp(line, "debug", strlen("debug")) != 0) {
-        add_error(login, skip_origin(line));
+        append_login_error(login, skip_log_prefix(line));
         return;
     }
     for (size_t i = 0; i < sizeof progress / sizeof progress[0]; i++) {
@@ -117,12 +117,12 @@ static void parse_line(struct ssh_login *login, const char *line)
 
         if (found != NULL && progress[i].stage >= login->stage) {
             login->stage = progress[i].stage;
-            parse_address(login, found);
+            parse_connected_address(login, found);
         }
     }
 }
 
-static void on_errors(void *arg, const char *text, size_t len)
+static void on_master_stderr(void *arg, const char *text, size_t len)
 {
     struct ssh_master *master = arg;
     struct ssh_login *login = &master->endpoint->login;
@@ -131,15 +131,15 @@ static void on_errors(void *arg, const char *text, size_t len)
         if (text[i] == '\n') {
             login->line[login->line_len] = '\0';
             login->line_len = 0;
-            parse_line(login, login->line);
+            parse_ssh_log_line(login, login->line);
         } else if (text[i] != '\r' && login->line_len < sizeof login->line - 1) {
             login->line[login->line_len++] = text[i];
         }
     }
 }
 
-/* The master dies with us, also when we are killed: nobody would end it then. */
-bool ssh_login_start(struct ssh_master *master, child_done_fn *done)
+/* setpriv --pdeathsig kills the ssh master if batond dies, even by SIGKILL. */
+bool ssh_login_spawn_master_process(struct ssh_master *master, child_done_fn *done)
 {
     struct ssh_endpoint *endpoint = master->endpoint;
     struct ssh_login *login = &endpoint->login;
@@ -148,40 +148,41 @@ bool ssh_login_start(struct ssh_master *master, child_done_fn *done)
     const char *const verbose = "-oLogVerbose=*:ssh_connect_direct():*,*:ssh_proxy_*connect():*,"
                                 "*:kex_exchange_identification():*";
     const char *const own[] = {verbose, path, "-M", "-N", "--", endpoint->host, NULL};
-    const char *const *parts[] = {bound, (const char *const *)endpoint->words.word, own};
-    const char *words[SSH_WORDS_MAX + 16] = {NULL};
+    const char *const *parts[] = {bound, (const char *const *)endpoint->args.arg, own};
+    const char *args[SSH_ARGS_MAX + 16] = {NULL};
     struct child_setup setup = {
-        .program = {.argv = words, .env = environment()},
+        .program = {.argv = args, .env = build_ssh_environment()},
         .done = done,
         .arg = master,
-        .heard_errors = on_errors,
-        .heard_arg = master};
+        .on_stderr = on_master_stderr,
+        .output_arg = master};
     int n = 0;
 
-    *login = (struct ssh_login){.refusals = login->refusals, .files = hash_files(endpoint)};
+    *login = (struct ssh_login){.refusals = login->refusals,
+                                .files = hash_key_file_change_times(endpoint)};
     if (endpoint->ssh->directory[0] == '\0') {
-        add_error(login, "no directory for its control socket: make /tmp writable");
+        append_login_error(login, "no directory for ssh's control socket: make /tmp writable");
         return false;
     }
     snprintf(path, sizeof path, "-oControlPath=\"%s\"", master->path);
     for (int part = access(SSH_SETPRIV, X_OK) == 0 ? 0 : 1; part < 3; part++) {
         for (int i = 0; parts[part][i] != NULL; i++) {
-            words[n++] = parts[part][i];
+            args[n++] = parts[part][i];
         }
     }
-    unlink(master->path); /* of a daemon that was killed */
+    unlink(master->path); /* a killed daemon may have left a stale socket */
     master->child =
-        child_start(endpoint->ssh->children, &setup, login->errors, sizeof login->errors);
+        child_start(endpoint->ssh->live->children, &setup, login->errors, sizeof login->errors);
     return master->child != NULL;
 }
 
-bool ssh_login_is_unanswered(const struct ssh_master *master)
+bool ssh_login_has_connect_timed_out(const struct ssh_master *master)
 {
     return master->endpoint->login.stage == SSH_LOGIN_CONNECTING &&
            live_now_us() - master->started_us >= SYN_US;
 }
 
-static bool was_refused(const struct ssh_login *login)
+static bool was_ssh_login_refused(const struct ssh_login *login)
 {
     for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
         if (strstr(login->errors, refusals[i]) != NULL) {
@@ -191,7 +192,7 @@ static bool was_refused(const struct ssh_login *login)
     return false;
 }
 
-void ssh_login_fail(struct ssh_endpoint *endpoint, const char *why)
+void ssh_login_back_off_after_failure(struct ssh_endpoint *endpoint, const char *why)
 {
     struct ssh_login *login = &endpoint->login;
     int last = sizeof pause_refused_s / sizeof pause_refused_s[0] - 1;
@@ -200,9 +201,9 @@ void ssh_login_fail(struct ssh_endpoint *endpoint, const char *why)
                                                         : 0;
 
     if (why != NULL) {
-        add_error(login, why);
+        append_login_error(login, why);
     }
-    if (was_refused(login)) {
+    if (was_ssh_login_refused(login)) {
         pause_s = pause_refused_s[login->refusals];
         login->refusals += login->refusals < last;
     }
@@ -210,10 +211,10 @@ void ssh_login_fail(struct ssh_endpoint *endpoint, const char *why)
     login->pause_us = pause_s * SECOND_US;
 }
 
-int64_t ssh_login_pause_left_us(const struct ssh_endpoint *endpoint)
+int64_t ssh_login_backoff_left_us(const struct ssh_endpoint *endpoint)
 {
     const struct ssh_login *login = &endpoint->login;
     int64_t left_us = login->failed_us + login->pause_us - live_now_us();
 
-    return left_us > 0 && login->files == hash_files(endpoint) ? left_us : 0;
+    return left_us > 0 && login->files == hash_key_file_change_times(endpoint) ? left_us : 0;
 }

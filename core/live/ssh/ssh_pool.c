@@ -13,19 +13,19 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define SESSIONS_MAX 10       /* of one master: sshd's default for MaxSessions */
-#define MASTERS_MAX  64       /* of one endpoint */
-#define SYN_US       1000000  /* at the end, for the answer to a SYN */
-#define IDLE_US      60000000 /* then a master other than the primary one is closed */
-#define RETRY_US     2000000  /* from a failed login to one that only adds sessions */
-#define EXIT_US      3000000  /* at the end, for all logins in progress together */
-#define TICK_S       2        /* between two keepalives of a master */
-#define TICKS_MAX    3        /* without an answer; then the connection is lost */
-#define POLL_MIN_US  2000     /* for the control socket, which appears after authentication */
+#define SESSIONS_MAX   10       /* sessions per master; sshd's default MaxSessions */
+#define MASTERS_MAX    64       /* maximum ssh master connections per sshd */
+#define SYN_US         1000000  /* at shutdown: time to wait for a TCP connect */
+#define IDLE_US        60000000 /* idle timeout of all ssh masters but the oldest */
+#define RETRY_US       2000000  /* delay before retrying to open an additional ssh connection */
+#define EXIT_US        3000000  /* at shutdown: total wait for logins in progress */
+#define KEEPALIVE_S    2        /* keepalive interval of an ssh master connection */
+#define UNANSWERED_MAX 3        /* unanswered intervals until the connection is dropped */
+#define POLL_MIN_US    2000     /* minimum poll interval for a new master's control socket */
 
-static void schedule_turn(struct ssh_endpoint *endpoint, int64_t delay_us)
+static void schedule_ssh_queue_dispatch(struct ssh_endpoint *endpoint, int64_t delay_us)
 {
-    event_add(endpoint->turn, &(struct timeval){delay_us / 1000000, delay_us % 1000000});
+    util_set_timer_us(endpoint->dispatch_timer, delay_us);
 }
 
 /* ---- Masters ------------------------------------------------------------------------- */
@@ -33,25 +33,25 @@ static void schedule_turn(struct ssh_endpoint *endpoint, int64_t delay_us)
 static void master_free(struct ssh_master *master)
 {
     assert(master->users == 0);
-    child_stop(master->child);
+    child_kill_and_detach(master->child);
     mux_keepalive_free(master->keepalive);
     unlink(master->path);
     free(master);
 }
 
-static void master_retire(struct ssh_master *master)
+static void stop_reusing_ssh_master(struct ssh_master *master)
 {
     master->retired = true;
     unlink(master->path);
-    schedule_turn(master->endpoint, 0);
+    schedule_ssh_queue_dispatch(master->endpoint, 0);
 }
 
-/* Its channels end at once. */
+/* Kills the ssh master process, which ends all its channels at once. */
 static void master_abort(struct ssh_master *master)
 {
-    child_stop(master->child);
+    child_kill_and_detach(master->child);
     master->child = NULL;
-    master_retire(master);
+    stop_reusing_ssh_master(master);
 }
 
 static int count_sessions(const struct ssh_master *master)
@@ -59,7 +59,7 @@ static int count_sessions(const struct ssh_master *master)
     return master->users + (master->keepalive != NULL);
 }
 
-static bool is_primary(const struct ssh_master *master)
+static bool is_oldest_usable_master(const struct ssh_master *master)
 {
     const struct ssh_master *first = master->endpoint->masters;
 
@@ -69,7 +69,7 @@ static bool is_primary(const struct ssh_master *master)
     return master == first;
 }
 
-static struct ssh_master *find_keepalive(const struct ssh_endpoint *endpoint)
+static struct ssh_master *find_keepalive_master(const struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master = endpoint->masters;
 
@@ -79,38 +79,39 @@ static struct ssh_master *find_keepalive(const struct ssh_endpoint *endpoint)
     return master;
 }
 
-void ssh_master_leave(struct ssh_master *master)
+void ssh_master_decrement_users(struct ssh_master *master)
 {
     assert(master->users > 0);
     master->users--;
     master->used_us = live_now_us();
-    schedule_turn(master->endpoint, 0);
+    schedule_ssh_queue_dispatch(master->endpoint, 0);
 }
 
-/* sshd's MaxSessions is lower than its default, or commands that were given up still hold sessions
- * there. A master that can run nothing is replaced, unless MaxSessions is 1 and its keepalive
- * channel is that one. */
-void ssh_master_refused(struct ssh_master *master)
+/* Handles sshd's refusal to open a session: MaxSessions is below its default, or abandoned commands
+ * still occupy sessions. An ssh master that can run nothing is replaced, unless MaxSessions is 1
+ * and the keepalive channel uses that session. */
+void ssh_handle_session_refusal(struct ssh_master *master)
 {
     struct ssh_endpoint *endpoint = master->endpoint;
 
     master->sessions_max = count_sessions(master);
     if (!master->retired && master->users == 0) {
         if (!master->worked && master->keepalive == NULL && endpoint->connecting == NULL) {
-            ssh_login_fail(endpoint, "sshd opened no session: check MaxSessions in sshd_config");
+            ssh_login_back_off_after_failure(
+                endpoint, "sshd opened no session: check MaxSessions in sshd_config");
         }
         if (master->worked || master->keepalive == NULL) {
-            master_retire(master);
+            stop_reusing_ssh_master(master);
         } else {
             endpoint->one_session = true;
         }
     }
-    schedule_turn(endpoint, 0);
+    schedule_ssh_queue_dispatch(endpoint, 0);
 }
 
 /* ---- Waiters ------------------------------------------------------------------------- */
 
-static void dequeue(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
+static void dequeue_ssh_request(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 {
     if (waiter->queued) {
         DL_DELETE(endpoint->waiters, waiter);
@@ -118,72 +119,76 @@ static void dequeue(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
     }
 }
 
-static bool suits(const struct ssh_master *master, const struct ssh_waiter *waiter)
+static bool can_master_serve_request(
+    const struct ssh_master *master, const struct ssh_waiter *waiter)
 {
     return !master->retired && master->started_us >= waiter->login_after_us &&
            (waiter->need != SSH_NEED_CONNECTION ||
             (!master->used &&
-             (!master->endpoint->probed || master != find_keepalive(master->endpoint))));
+             (!master->endpoint->probed || master != find_keepalive_master(master->endpoint))));
 }
 
-/* False: one of the open masters will serve the waiter sooner or later. */
-static bool depends_on_login(const struct ssh_endpoint *endpoint, const struct ssh_waiter *waiter)
+/* Returns true if a queued request needs a new login, because no open ssh master can serve it. */
+static bool needs_new_ssh_login(
+    const struct ssh_endpoint *endpoint, const struct ssh_waiter *waiter)
 {
     const struct ssh_master *master;
 
     if (waiter->need == SSH_NEED_ANSWER) {
-        master = find_keepalive(endpoint);
+        master = find_keepalive_master(endpoint);
         return master == NULL || master->slow;
     }
     DL_FOREACH(endpoint->masters, master)
     {
-        if (suits(master, waiter) && master->sessions_max > (master->keepalive != NULL)) {
+        if (can_master_serve_request(master, waiter) &&
+            master->sessions_max > (master->keepalive != NULL)) {
             return false;
         }
     }
     return true;
 }
 
-/* A callback may add and remove waiters, so those that are due are marked first. */
-static void finish_waiters(struct ssh_endpoint *endpoint, bool answered)
+/* Completes queued requests after a reply from sshd (`answered`) or a failed login. They are marked
+ * first, because a callback may change the queue. */
+static void complete_queued_ssh_requests(struct ssh_endpoint *endpoint, bool answered)
 {
     struct ssh_waiter *waiter;
 
     DL_FOREACH(endpoint->waiters, waiter)
     {
         waiter->due =
-            answered ? waiter->need == SSH_NEED_ANSWER : depends_on_login(endpoint, waiter);
+            answered ? waiter->need == SSH_NEED_ANSWER : needs_new_ssh_login(endpoint, waiter);
     }
     for (;;) {
         DL_SEARCH_SCALAR(endpoint->waiters, waiter, due, true);
         if (waiter == NULL) {
             return;
         }
-        dequeue(endpoint, waiter);
+        dequeue_ssh_request(endpoint, waiter);
         waiter->done(waiter, answered);
     }
 }
 
-/* False: the waiter has a use for another master. */
-static bool serve_waiter(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
+/* Starts a queued request on a suitable ssh master. Returns false if another master is needed. */
+static bool start_queued_ssh_request(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 {
     struct ssh_master *master;
 
     if (waiter->need == SSH_NEED_ANSWER) {
-        master = find_keepalive(endpoint);
+        master = find_keepalive_master(endpoint);
         if (master != NULL) {
             mux_keepalive_send(master->keepalive);
         }
-        return !depends_on_login(endpoint, waiter);
+        return !needs_new_ssh_login(endpoint, waiter);
     }
     DL_FOREACH(endpoint->masters, master)
     {
-        if (suits(master, waiter) && !master->slow &&
+        if (can_master_serve_request(master, waiter) && !master->slow &&
             count_sessions(master) < master->sessions_max && waiter->start(waiter, master)) {
             master->users++;
             master->used = true;
             master->retired = waiter->need == SSH_NEED_CONNECTION;
-            dequeue(endpoint, waiter);
+            dequeue_ssh_request(endpoint, waiter);
             return true;
         }
     }
@@ -196,31 +201,31 @@ void ssh_endpoint_enqueue(struct ssh_endpoint *endpoint, struct ssh_waiter *wait
     waiter->queued = true;
     DL_APPEND(endpoint->waiters, waiter);
     endpoint->probed = endpoint->probed || waiter->need == SSH_NEED_ANSWER;
-    schedule_turn(endpoint, 0);
+    schedule_ssh_queue_dispatch(endpoint, 0);
 }
 
-void ssh_endpoint_suspect(struct ssh_endpoint *endpoint)
+void ssh_mark_slow_if_keepalive_pending(struct ssh_endpoint *endpoint)
 {
-    struct ssh_master *master = find_keepalive(endpoint);
+    struct ssh_master *master = find_keepalive_master(endpoint);
 
     if (master != NULL && mux_keepalive_is_pending(master->keepalive)) {
         master->slow = true;
-        schedule_turn(endpoint, 0);
+        schedule_ssh_queue_dispatch(endpoint, 0);
     }
 }
 
 /* ---- Logins -------------------------------------------------------------------------- */
 
-static void fail_login(struct ssh_endpoint *endpoint, const char *why)
+static void handle_login_failure(struct ssh_endpoint *endpoint, const char *why)
 {
     master_free(endpoint->connecting);
     endpoint->connecting = NULL;
-    ssh_login_fail(endpoint, why);
-    schedule_turn(endpoint, 0);
-    finish_waiters(endpoint, false);
+    ssh_login_back_off_after_failure(endpoint, why);
+    schedule_ssh_queue_dispatch(endpoint, 0);
+    complete_queued_ssh_requests(endpoint, false);
 }
 
-static void complete_login(struct ssh_endpoint *endpoint)
+static void add_logged_in_master_to_pool(struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master = endpoint->connecting;
 
@@ -228,8 +233,8 @@ static void complete_login(struct ssh_endpoint *endpoint)
     endpoint->login.refusals = 0;
     master->used_us = live_now_us();
     DL_APPEND(endpoint->masters, master);
-    schedule_turn(endpoint, 0);
-    finish_waiters(endpoint, true);
+    schedule_ssh_queue_dispatch(endpoint, 0);
+    complete_queued_ssh_requests(endpoint, true);
 }
 
 static void on_master_ended(void *arg, const struct child_result *result)
@@ -239,30 +244,30 @@ static void on_master_ended(void *arg, const struct child_result *result)
     (void)result;
     master->child = NULL;
     if (master == master->endpoint->connecting) {
-        fail_login(master->endpoint, NULL);
+        handle_login_failure(master->endpoint, NULL);
     } else {
-        master_retire(master);
+        stop_reusing_ssh_master(master);
     }
 }
 
-static void on_keepalive(void *arg, bool answered)
+static void on_keepalive_reply(void *arg, bool answered)
 {
     struct ssh_master *master = arg;
     struct ssh_endpoint *endpoint = master->endpoint;
 
     if (master == endpoint->connecting && answered) {
-        complete_login(endpoint);
+        add_logged_in_master_to_pool(endpoint);
     } else if (master == endpoint->connecting) {
-        fail_login(endpoint, "sshd opened no session: check its log, and MaxSessions");
+        handle_login_failure(endpoint, "sshd opened no session: check its log, and MaxSessions");
     } else if (answered) {
         if (master->slow) {
-            schedule_turn(endpoint, 0);
+            schedule_ssh_queue_dispatch(endpoint, 0);
         }
         master->slow = false;
         master->unanswered = 0;
-        finish_waiters(endpoint, true);
+        complete_queued_ssh_requests(endpoint, true);
     } else {
-        master_retire(master);
+        stop_reusing_ssh_master(master);
     }
 }
 
@@ -276,19 +281,19 @@ static void begin_login(struct ssh_endpoint *endpoint)
     snprintf(
         master->path, sizeof master->path, "%.*s/ssh-%d", SSH_SOCKET_PATH_MAX - 16,
         endpoint->ssh->directory, ++endpoint->ssh->last_socket);
-    if (!ssh_login_start(master, on_master_ended)) {
-        fail_login(endpoint, NULL);
+    if (!ssh_login_spawn_master_process(master, on_master_ended)) {
+        handle_login_failure(endpoint, NULL);
     }
 }
 
-/* The keepalive channel is opened before any command can take the last session. If the older
- * connection is still silent although a whole login has succeeded, it is broken. */
-static void poll_login(struct ssh_endpoint *endpoint)
+/* Polls a login, and opens the keepalive channel before a command can take the last session. An
+ * older connection that is still silent after a whole new login is broken, and is closed. */
+static void poll_login_progress(struct ssh_endpoint *endpoint)
 {
-    struct ssh_master *master = endpoint->connecting, *older = find_keepalive(endpoint);
+    struct ssh_master *master = endpoint->connecting, *older = find_keepalive_master(endpoint);
 
-    if (ssh_login_is_unanswered(master)) {
-        fail_login(endpoint, "Connection timed out");
+    if (ssh_login_has_connect_timed_out(master)) {
+        handle_login_failure(endpoint, "Connection timed out");
         return;
     }
     if (master->keepalive != NULL || access(master->path, F_OK) != 0) {
@@ -297,28 +302,28 @@ static void poll_login(struct ssh_endpoint *endpoint)
     if (older != NULL && older->slow) {
         master_abort(older);
     }
-    if (endpoint->one_session && find_keepalive(endpoint) != NULL) {
-        complete_login(endpoint);
+    if (endpoint->one_session && find_keepalive_master(endpoint) != NULL) {
+        add_logged_in_master_to_pool(endpoint);
         return;
     }
-    /* A failure is this machine's own, such as a lack of descriptors: the next poll tries again. */
-    master->keepalive = mux_keepalive_new(
-        children_base(endpoint->ssh->children), master->path, on_keepalive, master);
+    /* Opening the keepalive channel fails only locally (no descriptors); the next poll retries. */
+    master->keepalive =
+        mux_keepalive_new(endpoint->ssh->live->base, master->path, on_keepalive_reply, master);
 }
 
-/* Some waiter has a use for another master. Returns the time until the next attempt. */
-static int64_t request_login(struct ssh_endpoint *endpoint)
+/* Starts a login unless a back-off or limit applies. Returns the delay until the next try. */
+static int64_t start_login_unless_throttled(struct ssh_endpoint *endpoint)
 {
-    int64_t wait_us = ssh_login_pause_left_us(endpoint);
+    int64_t wait_us = ssh_login_backoff_left_us(endpoint);
     const struct ssh_waiter *waiter = endpoint->waiters;
     const struct ssh_master *master;
     int count;
 
     if (wait_us > 0) {
-        finish_waiters(endpoint, false);
+        complete_queued_ssh_requests(endpoint, false);
         return wait_us;
     }
-    while (waiter != NULL && !depends_on_login(endpoint, waiter)) {
+    while (waiter != NULL && !needs_new_ssh_login(endpoint, waiter)) {
         waiter = waiter->next;
     }
     DL_COUNT(endpoint->masters, master, count);
@@ -332,8 +337,8 @@ static int64_t request_login(struct ssh_endpoint *endpoint)
 
 /* ---- Endpoints ----------------------------------------------------------------------- */
 
-/* One spare master is kept for the next burst of commands, and those that were used in the last
- * minute. */
+/* Closes retired and idle masters. Recently used masters, and one spare for the next burst of
+ * commands, are kept until they have been idle for a minute. */
 static void close_unused_masters(struct ssh_endpoint *endpoint)
 {
     struct ssh_master *master, *next;
@@ -341,8 +346,8 @@ static void close_unused_masters(struct ssh_endpoint *endpoint)
 
     DL_FOREACH_SAFE(endpoint->masters, master, next)
     {
-        bool spare = !master->retired && master->users == 0 && master != find_keepalive(endpoint) &&
-                     !is_primary(master);
+        bool spare = !master->retired && master->users == 0 &&
+                     master != find_keepalive_master(endpoint) && !is_oldest_usable_master(master);
 
         if ((master->retired && master->users == 0) ||
             (spare &&
@@ -354,7 +359,7 @@ static void close_unused_masters(struct ssh_endpoint *endpoint)
     }
 }
 
-static void on_turn(evutil_socket_t fd, short what, void *arg)
+static void dispatch_ssh_queue(evutil_socket_t fd, short what, void *arg)
 {
     struct ssh_endpoint *endpoint = arg;
     struct ssh_waiter *waiter, *next;
@@ -364,24 +369,24 @@ static void on_turn(evutil_socket_t fd, short what, void *arg)
     (void)fd;
     (void)what;
     if (endpoint->connecting != NULL) {
-        poll_login(endpoint);
+        poll_login_progress(endpoint);
     }
     DL_FOREACH_SAFE(endpoint->waiters, waiter, next)
     {
-        wants_master = !serve_waiter(endpoint, waiter) || wants_master;
+        wants_master = !start_queued_ssh_request(endpoint, waiter) || wants_master;
     }
     close_unused_masters(endpoint);
     if (endpoint->connecting != NULL) {
         delay_us = POLL_MIN_US + (live_now_us() - endpoint->connecting->started_us) / 32;
     } else if (wants_master) {
-        delay_us = request_login(endpoint);
+        delay_us = start_login_unless_throttled(endpoint);
     }
-    if (!event_pending(endpoint->turn, EV_TIMEOUT, NULL)) {
-        schedule_turn(endpoint, delay_us);
+    if (!event_pending(endpoint->dispatch_timer, EV_TIMEOUT, NULL)) {
+        schedule_ssh_queue_dispatch(endpoint, delay_us);
     }
 }
 
-static void on_keepalive_tick(evutil_socket_t fd, short what, void *arg)
+static void on_keepalive_timer(evutil_socket_t fd, short what, void *arg)
 {
     const struct ssh_endpoint *endpoint = arg;
 
@@ -390,49 +395,44 @@ static void on_keepalive_tick(evutil_socket_t fd, short what, void *arg)
     for (struct ssh_master *master = endpoint->masters; master != NULL; master = master->next) {
         if (master->keepalive != NULL && !mux_keepalive_is_pending(master->keepalive)) {
             mux_keepalive_send(master->keepalive);
-        } else if (master->keepalive != NULL && ++master->unanswered == TICKS_MAX) {
+        } else if (master->keepalive != NULL && ++master->unanswered == UNANSWERED_MAX) {
             master_abort(master);
         }
     }
 }
 
-static char *copy_or_null(const char *text)
-{
-    return text != NULL ? strdup(text) : NULL;
-}
-
-static void add_program(const struct ssh *ssh, struct ssh_words *words)
+static void append_ssh_program_to_argv(const struct ssh *ssh, struct ssh_args *args)
 {
     const char *as[] = {SSH_SETPRIV,     "--reuid",     ssh->user, "--regid", ssh->group,
                         "--init-groups", "--pdeathsig", "KILL",    "--"};
 
     for (size_t i = 0; ssh->user[0] != 0 && i < sizeof as / sizeof as[0]; i++) {
-        ssh_words_add(words, as[i]);
+        ssh_args_add(args, as[i]);
     }
-    ssh_words_add(words, "ssh");
+    ssh_args_add(args, "ssh");
 }
 
-static const char *host_of(const struct config_node *node)
+static const char *get_ssh_host(const struct config_node *node)
 {
     return node->ssh.host != NULL ? node->ssh.host : node->address;
 }
 
-char *ssh_format_endpoint(const struct config_node *node)
+char *ssh_format_connection_key(const struct config_node *node)
 {
-    struct ssh_words words = {0};
+    struct ssh_args args = {0};
     char *key;
 
-    ssh_words_add_login(&words, node);
-    ssh_words_add(&words, host_of(node));
-    ssh_words_add(&words, node->ssh.powershell ? "powershell" : "sh");
-    key = ssh_quote((const char *const *)words.word);
-    ssh_words_free(&words);
+    ssh_args_add_connection_options(&args, node);
+    ssh_args_add(&args, get_ssh_host(node));
+    ssh_args_add(&args, node->ssh.powershell ? "powershell" : "sh");
+    key = ssh_shell_quote_argv((const char *const *)args.arg);
+    ssh_args_free(&args);
     return key;
 }
 
 struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_node *node)
 {
-    char *key = ssh_format_endpoint(node);
+    char *key = ssh_format_connection_key(node);
     struct ssh_endpoint *endpoint;
 
     HASH_FIND_STR(ssh->endpoints, key, endpoint);
@@ -442,17 +442,17 @@ struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_n
         endpoint = calloc(1, sizeof *endpoint);
         endpoint->ssh = ssh;
         endpoint->key = key;
-        add_program(ssh, &endpoint->words);
-        ssh_words_add_login(&endpoint->words, node);
-        endpoint->host = strdup(host_of(node));
-        endpoint->known_hosts = copy_or_null(node->ssh.known_hosts);
-        endpoint->identity = copy_or_null(node->ssh.identity);
+        append_ssh_program_to_argv(ssh, &endpoint->args);
+        ssh_args_add_connection_options(&endpoint->args, node);
+        endpoint->host = strdup(get_ssh_host(node));
+        endpoint->known_hosts = util_strdup_or_null(node->ssh.known_hosts);
+        endpoint->identity = util_strdup_or_null(node->ssh.identity);
         endpoint->port = node->ssh.port;
         endpoint->windows = node->ssh.powershell;
-        endpoint->turn = event_new(children_base(ssh->children), -1, 0, on_turn, endpoint);
-        endpoint->tick =
-            event_new(children_base(ssh->children), -1, EV_PERSIST, on_keepalive_tick, endpoint);
-        event_add(endpoint->tick, &(struct timeval){TICK_S, 0});
+        endpoint->dispatch_timer = event_new(ssh->live->base, -1, 0, dispatch_ssh_queue, endpoint);
+        endpoint->keepalive_timer =
+            event_new(ssh->live->base, -1, EV_PERSIST, on_keepalive_timer, endpoint);
+        event_add(endpoint->keepalive_timer, &(struct timeval){KEEPALIVE_S, 0});
         HASH_ADD_KEYPTR(hh, ssh->endpoints, key, strlen(key), endpoint);
     }
     endpoint->references++;
@@ -461,7 +461,7 @@ struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_n
 
 void ssh_endpoint_release(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter)
 {
-    dequeue(endpoint, waiter);
+    dequeue_ssh_request(endpoint, waiter);
     assert(endpoint->references > 0);
     endpoint->references--;
 }
@@ -479,9 +479,9 @@ static void endpoint_free(struct ssh_endpoint *endpoint)
         master_free(master);
     }
     HASH_DEL(endpoint->ssh->endpoints, endpoint);
-    event_free(endpoint->turn);
-    event_free(endpoint->tick);
-    ssh_words_free(&endpoint->words);
+    event_free(endpoint->dispatch_timer);
+    event_free(endpoint->keepalive_timer);
+    ssh_args_free(&endpoint->args);
     free(endpoint->key);
     free(endpoint->host);
     free(endpoint->known_hosts);
@@ -489,16 +489,16 @@ static void endpoint_free(struct ssh_endpoint *endpoint)
     free(endpoint);
 }
 
-/* ---- All of it ----------------------------------------------------------------------- */
+/* ---- The transport's state ---- */
 
-/* Who runs ssh: `user`, or we. */
-static void find_user(struct ssh *ssh, const char *user)
+/* Determines the account that runs ssh: `user`, or the current user if `user` is NULL. */
+static void look_up_local_account_for_ssh(struct ssh *ssh, const char *user)
 {
     char buffer[4096];
     struct passwd entry, *found = NULL;
-    int wrong = user != NULL ? getpwnam_r(user, &entry, buffer, sizeof buffer, &found)
+    int error = user != NULL ? getpwnam_r(user, &entry, buffer, sizeof buffer, &found)
                              : getpwuid_r(geteuid(), &entry, buffer, sizeof buffer, &found);
-    bool known = wrong == 0 && found != NULL;
+    bool known = error == 0 && found != NULL;
 
     ssh->uid = geteuid();
     snprintf(
@@ -511,35 +511,35 @@ static void find_user(struct ssh *ssh, const char *user)
     }
 }
 
-/* The masters' sockets are in the state directory, or under /tmp if its path is too long for a
- * socket. Root runs ssh as the daemon's user, whose keys and known hosts it needs. */
-void *ssh_create(struct live *live)
+/* Control sockets are in the state directory, or under /tmp if that path is too long for a socket.
+ * Root runs ssh as the daemon's user, whose keys and known hosts ssh needs. */
+void *ssh_create_transport_state(struct live *live)
 {
-    const char *directory = live_config(live)->state_directory;
+    const char *directory = live->config->state_directory;
     struct ssh *ssh = calloc(1, sizeof *ssh);
     char own[] = "/tmp/baton-XXXXXX";
     struct stat info;
 
-    ssh->children = live_children(live);
-    find_user(ssh, geteuid() == 0 ? live_config(live)->user : NULL);
+    ssh->live = live;
+    look_up_local_account_for_ssh(ssh, geteuid() == 0 ? live->config->user : NULL);
     if (ssh->user[0] == 0 && directory != NULL && strlen(directory) <= SSH_SOCKET_PATH_MAX - 16 &&
         strchr(directory, '%') == NULL && stat(directory, &info) == 0 && S_ISDIR(info.st_mode)) {
         snprintf(ssh->directory, sizeof ssh->directory, "%s", directory);
     } else if (mkdtemp(own) != NULL) {
-        /* The user gets a subdirectory: in /tmp he could replace his own by a symbolic link. */
+        /* The user gets a subdirectory, as an entry of /tmp could be swapped for a symlink. */
         snprintf(ssh->directory, sizeof ssh->directory, "%s/ssh", own);
         ssh->own_directory = true;
         if (mkdir(ssh->directory, 0700) != 0 || chown(ssh->directory, ssh->uid, (gid_t)-1) != 0 ||
             chmod(own, 0711) != 0) {
-            errno = 0; /* ssh then says that it can't make its socket */
+            errno = 0; /* ignored: ssh will report that it can't create its socket */
         }
     }
     return ssh;
 }
 
-static void mark_configured(struct ssh *ssh, const struct config_node *node)
+static void mark_endpoint_still_configured(struct ssh *ssh, const struct config_node *node)
 {
-    char *key = ssh_format_endpoint(node);
+    char *key = ssh_format_connection_key(node);
     struct ssh_endpoint *endpoint;
 
     HASH_FIND_STR(ssh->endpoints, key, endpoint);
@@ -549,8 +549,8 @@ static void mark_configured(struct ssh *ssh, const struct config_node *node)
     free(key);
 }
 
-/* A login that was refused is tried again at once. The masters of a login that is gone end with
- * their last channel. */
+/* A reload ends the back-off, so that a refused login is retried at once. The masters of a removed
+ * login are closed when their last channel ends. */
 void ssh_reload(void *state, const struct config *config)
 {
     struct ssh *ssh = state;
@@ -558,18 +558,18 @@ void ssh_reload(void *state, const struct config *config)
 
     for (int g = 0; g < config->n_groups; g++) {
         for (int n = 0; n < config->group[g].n_nodes; n++) {
-            mark_configured(ssh, &config->group[g].node[n]);
+            mark_endpoint_still_configured(ssh, &config->group[g].node[n]);
         }
     }
     HASH_ITER(hh, ssh->endpoints, endpoint, next)
     {
         for (struct ssh_master *master = endpoint->masters; master != NULL && !endpoint->configured;
              master = master->next) {
-            master_retire(master);
+            stop_reusing_ssh_master(master);
         }
         endpoint->configured = false;
         endpoint->login.pause_us = 0;
-        schedule_turn(endpoint, 0);
+        schedule_ssh_queue_dispatch(endpoint, 0);
         if (endpoint->references == 0 && endpoint->masters == NULL &&
             endpoint->connecting == NULL && endpoint->login.refusals == 0) {
             endpoint_free(endpoint);
@@ -577,8 +577,8 @@ void ssh_reload(void *state, const struct config *config)
     }
 }
 
-/* The event loop has ended, so the stage is the last one known. A SYN that has been unanswered for
- * a second is taken to stay so. */
+/* Waits at shutdown for a login to finish. The event loop has ended, so the login's stage is no
+ * longer updated. A SYN that has been unanswered for a second is not waited for. */
 static void await_login(const struct ssh_endpoint *endpoint, int64_t end_us)
 {
     const struct ssh_master *master = endpoint->connecting;
@@ -591,7 +591,7 @@ static void await_login(const struct ssh_endpoint *endpoint, int64_t end_us)
     }
 }
 
-void ssh_destroy(void *state)
+void ssh_destroy_transport_state(void *state)
 {
     struct ssh *ssh = state;
     struct ssh_endpoint *endpoint, *next;

@@ -1,23 +1,22 @@
-/* The master connections to one sshd, and the queue of those who wait for one.
+/* Manages the ssh master connections to each sshd, and the queue of requests that wait for one.
  *
- * sshd and fail2ban punish connections that end before authentication, and failed logins. So:
+ * sshd and fail2ban penalise failed logins, and connections that end before authentication. So:
  *
- *  - Only this module connects. A login goes on when the request that caused it has timed out or
+ *  - Only this module connects. A login continues when the request that caused it has timed out or
  *    was cancelled (PerSourcePenalties noauth; fail2ban's mode ddos).
- *  - An endpoint has one login in progress at most, however many groups wait (MaxStartups).
- *  - A login that reached sshd and failed is followed by a pause, in which requests fail with the
- *    same error (PerSourcePenalties authfail; fail2ban's maxretry).
+ *  - An endpoint has at most one login in progress, however many groups wait (MaxStartups).
+ *  - A login that reached sshd and failed is followed by a back-off, during which requests fail
+ *    with the same error (PerSourcePenalties authfail; fail2ban's maxretry).
  *  - When all sessions are in use, another master is opened and kept (MaxSessions).
  *
- * Waiters are served, and masters are freed, only from the endpoint's own event: no function here
- * calls a waiter back from within.
+ * Waiters are served, and masters are freed, only from the endpoint's own event, so no function in
+ * this header calls a waiter's callback synchronously.
  *
  *   ssh_pool.c       the queue and the masters
- *   ssh_login.c      one login: its progress, its failure, the pause after that
+ *   ssh_login.c      one login: its progress, its failure and the back-off
  *   ssh_transport.c  channels, for the session layer
  *   ssh_probe.c      the request WORLD_SSH
- *   ssh_explain.c    error messages
- */
+ *   ssh_explain.c    error messages */
 #ifndef BATON_LIVE_SSH_SSH_POOL_H
 #define BATON_LIVE_SSH_SSH_POOL_H
 
@@ -26,23 +25,23 @@
 
 #include <uthash.h>
 
-/* sun_path holds 107 bytes; ssh makes the socket under this name with ".", 16 random
- * characters behind it, and renames it. */
+/* sun_path holds 107 bytes, and ssh first creates the socket with "." and 16 random characters
+ * appended to its name. */
 #define SSH_SOCKET_PATH_MAX 88
 #define SSH_SETPRIV         "/usr/bin/setpriv"
 
 struct ssh {
-    struct children *children;
-    char directory[SSH_SOCKET_PATH_MAX + 1]; /* "": no place for sockets */
+    struct live *live;
+    char directory[SSH_SOCKET_PATH_MAX + 1]; /* for the control sockets; "" if none */
     bool own_directory;
-    char user[64], group[16]; /* who runs ssh; "": we */
+    char user[64], group[16]; /* account that runs ssh; "" for the current user */
     uid_t uid;
-    char known_hosts[300]; /* where no configuration names any */
+    char known_hosts[300]; /* default path of known_hosts */
     int last_socket;
-    struct ssh_endpoint *endpoints; /* by key */
+    struct ssh_endpoint *endpoints; /* hash table, indexed by `key` */
 };
 
-/* How far a login has come, by ssh's own log. */
+/* Progress of a login, as derived from ssh's debug log. */
 enum ssh_login_stage {
     SSH_LOGIN_STARTING = 0, /* ssh reads its configuration and resolves the name */
     SSH_LOGIN_CONNECTING,   /* no answer to the SYN yet */
@@ -51,51 +50,51 @@ enum ssh_login_stage {
     SSH_LOGIN_GREETED,      /* sshd has sent its version */
 };
 
-/* The login in progress, or else the last one. */
+/* State of the login in progress, or else of the last login. */
 struct ssh_login {
     enum ssh_login_stage stage;
-    char address[64]; /* to which ssh connected; "" behind a proxy */
+    char address[64]; /* address that ssh connected to; "" behind a proxy */
     int port;
     char errors[2048]; /* ssh's standard error, without debug messages */
-    char line[512];    /* the line of it that is being read */
+    char line[512];    /* the stderr line being read */
     size_t line_len;
-    int64_t failed_us; /* 0: it has not failed */
-    int64_t pause_us;  /* no login for so long after failed_us */
-    int refusals;      /* in a row */
-    int64_t files;     /* a hash of the key's and known_hosts' change times when it began */
+    int64_t failed_us; /* time of the failure; 0 if the login has not failed */
+    int64_t pause_us;  /* back-off after failed_us */
+    int refusals;      /* number of consecutive refused logins */
+    int64_t files;     /* hash of the ctimes of the key and known_hosts at the start */
 };
 
 struct ssh_master {
     struct ssh_endpoint *endpoint;
     char path[SSH_SOCKET_PATH_MAX + 1];
-    struct child *child;             /* NULL: has ended */
-    struct mux_keepalive *keepalive; /* NULL: sshd has no session to spare for it */
-    int unanswered;                  /* ticks for which a keepalive has been pending */
-    int users;                       /* channels */
-    int sessions_max;                /* with the keepalive; lowered when sshd refuses one */
-    bool used;                       /* a channel was started on it */
-    bool worked;                     /* a channel has received output on it */
-    bool slow;                       /* the answer to a keepalive is overdue */
-    bool retired;                    /* no new users */
+    struct child *child;             /* the ssh process; NULL after it has exited */
+    struct mux_keepalive *keepalive; /* NULL if sshd has no session to spare for it */
+    int unanswered;                  /* keepalive intervals without a reply from sshd */
+    int users;                       /* number of channels that use this master */
+    int sessions_max; /* session limit, counting the keepalive; lowered if sshd refuses */
+    bool used;        /* a command has been started on this ssh connection */
+    bool worked;      /* a command on this ssh connection has produced output */
+    bool slow;        /* the reply to a keepalive is overdue */
+    bool retired;     /* this ssh connection accepts no new commands */
     int64_t started_us, used_us;
     struct ssh_master *prev, *next;
 };
 
-/* An sshd together with the options by which ssh logs in there. */
+/* An sshd, together with the options that ssh uses to log in to it. */
 struct ssh_endpoint {
     struct ssh *ssh;
     char *key;
-    struct ssh_words words; /* ssh and its options */
+    struct ssh_args args; /* ssh and its options */
     char *host, *known_hosts, *identity;
     int port;
     bool windows;
-    bool probed;      /* one master is kept for the probes */
-    bool one_session; /* MaxSessions is 1 */
-    bool configured;  /* during a reload: the new configuration has it */
+    bool probed;      /* a probe uses this sshd, so one connection is reserved */
+    bool one_session; /* sshd's MaxSessions is 1 */
+    bool configured;  /* during a reload: the endpoint is in the new configuration */
     int references;
-    struct event *turn, *tick;
-    struct ssh_master *masters;    /* logged in; the oldest first */
-    struct ssh_master *connecting; /* NULL: no login is in progress */
+    struct event *dispatch_timer, *keepalive_timer;
+    struct ssh_master *masters;    /* logged-in masters, oldest first */
+    struct ssh_master *connecting; /* master whose login is in progress, or NULL */
     struct ssh_login login;
     struct ssh_waiter *waiters;
     UT_hash_handle hh;
@@ -103,18 +102,18 @@ struct ssh_endpoint {
 
 enum ssh_need {
     SSH_NEED_SESSION = 0,
-    SSH_NEED_CONNECTION, /* a master that nobody else uses, and that ends with the channel */
-    SSH_NEED_ANSWER,     /* any sign of life from sshd */
+    SSH_NEED_CONNECTION, /* a dedicated ssh connection, closed with the channel */
+    SSH_NEED_ANSWER,     /* the request needs only a reply from sshd, not a session */
 };
 
-/* A member of a channel or a probe. */
+/* A request that waits for an ssh connection; embedded in a channel or a probe. */
 struct ssh_waiter {
     enum ssh_need need;
-    int64_t login_after_us; /* only a master whose login began then or later will do */
-    /* Start on this master. False: it has ended. Not for SSH_NEED_ANSWER. */
+    int64_t login_after_us; /* use only ssh connections opened at or after this time */
+    /* Starts the channel; returns false if `master` has exited. Unused for SSH_NEED_ANSWER. */
     bool (*start)(struct ssh_waiter *waiter, struct ssh_master *master);
-    /* The wait is over without a start: sshd has `answered`, or the endpoint's login has failed.
-     * May free the waiter. */
+    /* Called when the wait ends without a start: sshd has `answered`, or the endpoint's login has
+     * failed. May free the waiter. */
     void (*done)(struct ssh_waiter *waiter, bool answered);
     bool queued, due;
     struct ssh_waiter *prev, *next;
@@ -123,48 +122,47 @@ struct ssh_waiter {
 /* ---- ssh_pool.c ---- */
 
 /* Members of ssh_transport: see transport.h. The state is a struct ssh. */
-struct live;
-void *ssh_create(struct live *live);
+void *ssh_create_transport_state(struct live *live);
 void ssh_reload(void *state, const struct config *config);
-void ssh_destroy(void *state);
-char *ssh_format_endpoint(const struct config_node *node);
+void ssh_destroy_transport_state(void *state);
+char *ssh_format_connection_key(const struct config_node *node);
 
-/* The node's endpoint, with a reference that ssh_endpoint_release gives back. */
+/* Returns the node's endpoint with a new reference, which ssh_endpoint_release drops. */
 struct ssh_endpoint *ssh_endpoint_acquire(struct ssh *ssh, const struct config_node *node);
-/* Also takes `waiter` off the queue, if it is there. */
+/* Drops a reference to the endpoint, and removes `waiter` from the queue if it is queued. */
 void ssh_endpoint_release(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
 void ssh_endpoint_enqueue(struct ssh_endpoint *endpoint, struct ssh_waiter *waiter);
-/* The answer to the keepalive is overdue. A new login shows whether the node is slow or gone, and
- * replaces the connection if only that is broken. */
-void ssh_endpoint_suspect(struct ssh_endpoint *endpoint);
+/* Marks the keepalive as overdue. This triggers a new login, which shows whether the node is slow
+ * or down, and replaces the connection if only the connection is broken. */
+void ssh_mark_slow_if_keepalive_pending(struct ssh_endpoint *endpoint);
 
-/* A channel no longer uses the master. */
-void ssh_master_leave(struct ssh_master *master);
-/* The master opened no session for a channel. */
-void ssh_master_refused(struct ssh_master *master);
+/* Records that a channel has stopped using the ssh master connection. */
+void ssh_master_decrement_users(struct ssh_master *master);
+/* Handles sshd's refusal to open another session on an ssh master connection. */
+void ssh_handle_session_refusal(struct ssh_master *master);
 
 /* ---- ssh_login.c ---- */
 
-/* Start ssh for `master`. `done` is called with `master` when ssh ends. False: ssh could not be
- * started, and the login's errors say why. */
-bool ssh_login_start(struct ssh_master *master, child_done_fn *done);
-/* The node has not answered the SYN for so long that a new attempt would find it sooner. sshd
- * knows nothing of this connection, so it may be given up. */
-bool ssh_login_is_unanswered(const struct ssh_master *master);
-/* Record the failure and choose the pause. `why`: NULL, or what ssh has not said itself. */
-void ssh_login_fail(struct ssh_endpoint *endpoint, const char *why);
-/* 0: a login may begin. */
-int64_t ssh_login_pause_left_us(const struct ssh_endpoint *endpoint);
+/* Starts ssh for `master`. `done` is called with `master` when ssh exits. Returns false if ssh
+ * could not be started; the reason is in the login's `errors`. */
+bool ssh_login_spawn_master_process(struct ssh_master *master, child_done_fn *done);
+/* Returns true if the SYN has been unanswered for so long that a new attempt would connect sooner.
+ * sshd has not seen this connection, so abandoning it incurs no penalty. */
+bool ssh_login_has_connect_timed_out(const struct ssh_master *master);
+/* Records a failed login and sets the back-off. `why` is added to ssh's errors, unless NULL. */
+void ssh_login_back_off_after_failure(struct ssh_endpoint *endpoint, const char *why);
+/* Returns the remaining back-off, or 0 if a login may begin. */
+int64_t ssh_login_backoff_left_us(const struct ssh_endpoint *endpoint);
 
 /* ---- ssh_explain.c ---- */
 
-/* What `err`, ssh's standard error, means for the node of that name, and what to do. */
-void ssh_explain(
+/* Formats a message with advice from `err`, ssh's stderr, for the node `name`. */
+void ssh_format_error(
     const struct ssh_endpoint *endpoint, const char *name, const char *err, size_t err_len,
     char *text, size_t size);
-/* The same for the endpoint's last login. With `earlier`, the login failed before the request
- * began, and the text also says when the next one is due. */
-void ssh_explain_login(
+/* Formats a message with advice for the endpoint's last failed login. With `earlier`, the login
+ * failed before the request began, and the message also states when the next login is due. */
+void ssh_format_login_error(
     const struct ssh_endpoint *endpoint, const char *name, bool earlier, char *text, size_t size);
 
 #endif

@@ -1,9 +1,9 @@
-/* WORLD_SSH: does a node's sshd answer? It is asked on the connection that the commands use
- * (mux_keepalive.h), or by the login that opens that connection.
+/* Implements WORLD_SSH, which probes whether a node's sshd responds. The probe sends a keepalive on
+ * the connection that commands use (mux_keepalive.h), or waits for the login that opens it.
  *
- * A node that refuses the login is alive, and must not be fenced as a silent one. During the pause
- * before the next login, the probe therefore sends only a SYN, and resets the connection before the
- * handshake is complete (tcp_client.c). sshd does not see such a connection. */
+ * A node that refuses the login is alive, and must not be fenced as unreachable. During the
+ * back-off before the next login, the probe therefore sends only a SYN, and resets the connection
+ * before the handshake is complete (tcp_client.c). sshd does not see such a connection. */
 #include "live/ssh/ssh_pool.h"
 
 #include "live/node/session.h"
@@ -19,12 +19,12 @@ struct ssh_probe {
     struct ssh_waiter waiter;
     struct ssh_endpoint *endpoint;
     struct event overdue;
-    struct tcp_client dial;
-    char *name;    /* of the node */
-    char why[512]; /* the last login failed */
+    struct tcp_client client;
+    char *name;    /* name of the node */
+    char why[512]; /* error of the last failed login */
 };
 
-/* ssh's words for errors that say nothing about the node; compare tcp_client_outcome. */
+/* ssh errors that are local, and imply nothing about the node; see tcp_client_classify_error. */
 static const char *const local_errors[] = {
     "Network is unreachable",
     "Cannot assign requested address",
@@ -32,7 +32,7 @@ static const char *const local_errors[] = {
     "Permission denied",
 };
 
-static enum world_outcome outcome_of_failure(const struct ssh_login *login)
+static enum world_outcome classify_login_failure(const struct ssh_login *login)
 {
     for (size_t i = 0; i < sizeof local_errors / sizeof local_errors[0]; i++) {
         if (strstr(login->errors, local_errors[i]) != NULL) {
@@ -42,14 +42,14 @@ static enum world_outcome outcome_of_failure(const struct ssh_login *login)
     return login->stage == SSH_LOGIN_STARTING ? WORLD_UNKNOWN : WORLD_FAIL;
 }
 
-static void pass_without_login(struct live_request *request)
+static void report_sshd_up_despite_login_error(struct live_request *request)
 {
     const struct ssh_probe *probe = (const struct ssh_probe *)request;
 
-    live_request_say(request, WORLD_OK, -1, "sshd answers, but %s", probe->why);
+    live_request_end_printf(request, WORLD_OK, -1, "sshd answers, but %s", probe->why);
 }
 
-static void on_wait_over(struct ssh_waiter *waiter, bool answered)
+static void on_sshd_reply_or_login_failure(struct ssh_waiter *waiter, bool answered)
 {
     struct ssh_probe *probe =
         (struct ssh_probe *)((char *)waiter - offsetof(struct ssh_probe, waiter));
@@ -57,13 +57,13 @@ static void on_wait_over(struct ssh_waiter *waiter, bool answered)
     bool earlier = login->failed_us < probe->head.began_us;
 
     if (answered) {
-        live_request_say(&probe->head, WORLD_OK, -1, "answered");
+        live_request_end_printf(&probe->head, WORLD_OK, -1, "answered");
         return;
     }
-    ssh_explain_login(probe->endpoint, probe->name, earlier, probe->why, sizeof probe->why);
+    ssh_format_login_error(probe->endpoint, probe->name, earlier, probe->why, sizeof probe->why);
     if (login->stage != SSH_LOGIN_GREETED) {
         struct world_result result = {
-            .outcome = outcome_of_failure(login),
+            .outcome = classify_login_failure(login),
             .code = -1,
             .detail = probe->why,
             .refused = strstr(login->errors, "Connection refused") != NULL};
@@ -71,32 +71,34 @@ static void on_wait_over(struct ssh_waiter *waiter, bool answered)
         live_request_end(&probe->head, &result);
     } else if (login->address[0] != '\0') {
         tcp_client_start(
-            &probe->dial, &probe->head, login->address, login->port, pass_without_login);
+            &probe->client, &probe->head, login->address, login->port,
+            report_sshd_up_despite_login_error);
     } else if (!earlier) {
-        pass_without_login(&probe->head);
+        report_sshd_up_despite_login_error(&probe->head);
     } else {
-        live_request_say(&probe->head, WORLD_UNKNOWN, -1, "%s", probe->why);
+        live_request_end_printf(&probe->head, WORLD_UNKNOWN, -1, "%s", probe->why);
     }
 }
 
-static void on_overdue(evutil_socket_t fd, short what, void *arg)
+static void on_keepalive_overdue(evutil_socket_t fd, short what, void *arg)
 {
     const struct ssh_probe *probe = arg;
 
     (void)fd;
     (void)what;
-    ssh_endpoint_suspect(probe->endpoint);
+    ssh_mark_slow_if_keepalive_pending(probe->endpoint);
 }
 
 static bool ssh_probe_start(
     struct live_request *request, const struct world_request *wanted, char *why, size_t why_size)
 {
     struct ssh_probe *probe = (struct ssh_probe *)request;
-    const struct config_node *node = live_node(request->live, wanted->group, wanted->u.ssh.node);
-    int64_t half_us = request->timeout_ms * 500;
+    const struct config_node *node =
+        live_find_node_config(request->live, wanted->group, wanted->u.ssh.node);
 
     if (node != NULL && node->transport == CONFIG_LOCAL) {
-        live_request_say(request, WORLD_OK, -1, "this machine: no login is needed");
+        live_request_end_printf(
+            request, WORLD_OK, -1, "the node is this machine: no login is needed");
         return true;
     }
     if (node == NULL || node->transport != CONFIG_SSH) {
@@ -104,17 +106,18 @@ static bool ssh_probe_start(
         return false;
     }
     probe->name = strdup(node->name);
-    probe->endpoint = ssh_endpoint_acquire(
-        sessions_transport_state(live_sessions(request->live), CONFIG_SSH), node);
-    probe->waiter = (struct ssh_waiter){.need = SSH_NEED_ANSWER, .done = on_wait_over};
+    probe->endpoint =
+        ssh_endpoint_acquire(sessions_transport_state(request->live->sessions, CONFIG_SSH), node);
+    probe->waiter =
+        (struct ssh_waiter){.need = SSH_NEED_ANSWER, .done = on_sshd_reply_or_login_failure};
     ssh_endpoint_enqueue(probe->endpoint, &probe->waiter);
-    event_assign(&probe->overdue, live_base(request->live), -1, 0, on_overdue, probe);
-    event_add(&probe->overdue, &(struct timeval){half_us / 1000000, half_us % 1000000});
+    event_assign(&probe->overdue, request->live->base, -1, 0, on_keepalive_overdue, probe);
+    util_set_timer_us(&probe->overdue, request->timeout_ms * 1000 / 2);
     return true;
 }
 
-/* The probe waits for a slow login if the node has accepted the connection, or if ssh is still
- * starting and no older connection has fallen silent. */
+/* Returns true if the probe should wait for a slow login: the node has accepted the connection, or
+ * ssh is still starting and no older connection has stopped responding. */
 static bool ssh_probe_is_connected(struct live_request *request)
 {
     const struct ssh_probe *probe = (const struct ssh_probe *)request;
@@ -125,7 +128,7 @@ static bool ssh_probe_is_connected(struct live_request *request)
             (stage == SSH_LOGIN_STARTING && probe->endpoint->masters == NULL));
 }
 
-static void ssh_probe_at_deadline(struct live_request *request, struct world_result *result)
+static void on_ssh_probe_timeout(struct live_request *request, struct world_result *result)
 {
     static char text[64];
 
@@ -142,7 +145,7 @@ static void ssh_probe_stop(struct live_request *request)
 
     if (probe->endpoint != NULL) {
         event_del(&probe->overdue);
-        tcp_client_end(&probe->dial, true);
+        tcp_client_close(&probe->client, true);
         ssh_endpoint_release(probe->endpoint, &probe->waiter);
         free(probe->name);
     }
@@ -154,6 +157,6 @@ const struct live_kind live_kind_ssh = {
     .stop = ssh_probe_stop,
     .on_deadline = WORLD_FAIL,
     .observes = true,
-    .at_deadline = ssh_probe_at_deadline,
+    .at_deadline = on_ssh_probe_timeout,
     .is_connected = ssh_probe_is_connected,
 };

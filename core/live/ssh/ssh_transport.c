@@ -1,4 +1,4 @@
-/* The transport ssh: a channel waits for a session of a master (ssh_pool.h), and runs there. */
+/* The ssh transport: each channel runs its program in a session of a master (ssh_pool.h). */
 #include "live/node/transport.h"
 #include "live/ssh/mux.h"
 #include "live/ssh/ssh_pool.h"
@@ -7,15 +7,14 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 struct ssh_channel {
-    struct ssh_waiter waiter; /* first: a struct ssh_waiter * is a struct ssh_channel * */
+    struct ssh_waiter waiter; /* must be first, so that pointers can be cast */
     struct channel *channel;
     struct ssh_endpoint *endpoint;
-    struct ssh_master *master; /* NULL: the program does not run */
+    struct ssh_master *master; /* ssh connection; NULL while the program is not running */
     struct mux *mux;
-    char *input; /* what was written while the channel waited */
+    char *input; /* stdin data buffered until an ssh connection is available */
     size_t input_len;
     int64_t opened_us;
     char node[GROUP_NAME_MAX];
@@ -44,13 +43,13 @@ static void on_ssh_exit(void *arg, const struct child_result *result)
 
     ssh->mux = NULL;
     ssh->master = NULL;
-    ssh_master_leave(master);
+    ssh_master_decrement_users(master);
     if (result->code == MUX_NOT_OPENED) {
-        ssh_master_refused(master);
+        ssh_handle_session_refusal(master);
         ssh_endpoint_enqueue(ssh->endpoint, &ssh->waiter);
         return;
     }
-    ssh_explain(ssh->endpoint, ssh->node, result->err, result->err_len, error, sizeof error);
+    ssh_format_error(ssh->endpoint, ssh->node, result->err, result->err_len, error, sizeof error);
     ssh->channel->on_end(
         ssh->channel, result->code, result->code == SSH_FAILED ? error : NULL, false);
 }
@@ -62,36 +61,36 @@ static void on_login_failed(struct ssh_waiter *waiter, bool answered)
     char error[1024];
 
     (void)answered;
-    ssh_explain_login(ssh->endpoint, ssh->node, earlier, error, sizeof error);
+    ssh_format_login_error(ssh->endpoint, ssh->node, earlier, error, sizeof error);
     ssh->channel->on_end(ssh->channel, -1, error, true);
 }
 
-static bool start_on_master(struct ssh_waiter *waiter, struct ssh_master *master)
+static bool start_command_on_ssh_master(struct ssh_waiter *waiter, struct ssh_master *master)
 {
     struct ssh_channel *ssh = (struct ssh_channel *)waiter;
     struct child_setup setup = {
         .input = ssh->input,
         .input_len = ssh->input_len,
-        .talks = true,
+        .keep_stdin = true,
         .done = on_ssh_exit,
         .arg = ssh,
-        .heard = on_ssh_stdout,
-        .heard_errors = on_ssh_stderr,
-        .heard_arg = ssh,
+        .on_stdout = on_ssh_stdout,
+        .on_stderr = on_ssh_stderr,
+        .output_arg = ssh,
     };
 
-    ssh->mux = mux_start(
-        children_base(ssh->endpoint->ssh->children), master->path, ssh->channel->command, &setup);
+    ssh->mux = mux_start_remote_command(
+        ssh->endpoint->ssh->live->base, master->path, ssh->channel->command, &setup);
     if (ssh->mux == NULL) {
-        ssh_master_refused(master);
+        ssh_handle_session_refusal(master);
         return false;
     }
     ssh->master = master;
     return true;
 }
 
-/* On Windows only the end of the connection ends the program, so it gets one of its own. */
-static bool ssh_open(
+/* A Windows channel gets its own connection, because only a disconnect ends the program. */
+static bool ssh_open_command_channel(
     void *state, const struct config_node *node, struct channel *channel, char *why, size_t size)
 {
     struct ssh_channel *ssh = channel->handle = calloc(1, sizeof *ssh);
@@ -105,7 +104,7 @@ static bool ssh_open(
     ssh->waiter = (struct ssh_waiter){
         .need = node->ssh.powershell ? SSH_NEED_CONNECTION : SSH_NEED_SESSION,
         .login_after_us = channel->new_login ? ssh->opened_us : 0,
-        .start = start_on_master,
+        .start = start_command_on_ssh_master,
         .done = on_login_failed,
     };
     ssh->endpoint = ssh_endpoint_acquire(state, node);
@@ -120,20 +119,18 @@ static bool ssh_write(struct channel *channel, const char *data, size_t len)
     if (!ssh->waiter.queued) {
         return ssh->mux != NULL && mux_write_stdin(ssh->mux, data, len);
     }
-    ssh->input = realloc(ssh->input, ssh->input_len + len);
-    memcpy(ssh->input + ssh->input_len, data, len);
-    ssh->input_len += len;
+    util_append_bytes(&ssh->input, &ssh->input_len, data, len);
     return true;
 }
 
-static void ssh_close(struct channel *channel, bool abandoned)
+static void ssh_close_command_channel(struct channel *channel, bool abandoned)
 {
     struct ssh_channel *ssh = channel->handle;
 
     (void)abandoned;
-    mux_stop(ssh->mux);
+    mux_close_session(ssh->mux);
     if (ssh->master != NULL) {
-        ssh_master_leave(ssh->master);
+        ssh_master_decrement_users(ssh->master);
     }
     ssh_endpoint_release(ssh->endpoint, &ssh->waiter);
     free(ssh->input);
@@ -141,5 +138,6 @@ static void ssh_close(struct channel *channel, bool abandoned)
 }
 
 const struct transport ssh_transport = {
-    ssh_create, ssh_reload, ssh_destroy, ssh_format_endpoint, ssh_open, ssh_write, ssh_close,
+    ssh_create_transport_state, ssh_reload, ssh_destroy_transport_state, ssh_format_connection_key,
+    ssh_open_command_channel,   ssh_write,  ssh_close_command_channel,
 };

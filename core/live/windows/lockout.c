@@ -14,21 +14,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ENTRIES_MAX     128
-#define TRIES_OF_SERVER 2
-#define LOCK_WAITS      20 /* of a millisecond; a process that is stopped may hold the lock for ever */
+#define ENTRIES_MAX         128
+#define ATTEMPTS_PER_SERVER 2
+#define LOCK_WAITS          20 /* 1 ms waits for the lock; a suspended process may hold it forever */
 
 struct entry {
-    struct lockout_try try;
-    int64_t refused; /* 0: it is under way */
+    struct lockout_attempt attempt;
+    int64_t refused; /* 1 if Windows refused the login; 0 if it is in progress */
 };
 
 struct lockout {
     char *directory, *advice;
-    bool unsaved; /* the entries here are newer than the file */
+    bool unsaved; /* the login attempts in memory are newer than the file */
     int count;
     struct entry entry[ENTRIES_MAX];
-    uint64_t accepted[ENTRIES_MAX]; /* account and server of this process's good logins; 0: free */
+    uint64_t accepted[ENTRIES_MAX]; /* keys of this process's successful logins; 0 if unused */
 };
 
 struct lockout *lockout_new(const char *directory)
@@ -36,8 +36,9 @@ struct lockout *lockout_new(const char *directory)
     struct lockout *lockout = calloc(1, sizeof *lockout);
 
     lockout->directory = strdup(directory != NULL ? directory : "");
-    lockout->advice = text_format(
-        "It was not tried again; to try it now: rm %s/" LOCKOUT_FILE, lockout->directory);
+    lockout->advice = text_format_alloc(
+        "The password was not tried again; to retry it now: rm %s/" LOCKOUT_FILE,
+        lockout->directory);
     return lockout;
 }
 
@@ -50,14 +51,14 @@ void lockout_free(struct lockout *lockout)
     }
 }
 
-const char *lockout_advice(const struct lockout *lockout, bool remembered)
+const char *lockout_get_password_retry_hint(const struct lockout *lockout, bool remembered)
 {
-    return remembered ? lockout->advice : "Baton tries a refused password twice in 30 min";
+    return remembered ? lockout->advice : "Baton tries a refused password at most twice in 30 min";
 }
 
-/* Only 16 bits of the password's hash are kept: enough to see that it is a new one, too few to find
+/* Only 16 bits of the password's hash are kept: enough to detect a new password, too few to recover
  * it. */
-struct lockout_try lockout_try(
+struct lockout_attempt lockout_make_attempt_record(
     enum lockout_stage stage, const char *user, const char *password, const char *server,
     int64_t wall_ms)
 {
@@ -66,16 +67,14 @@ struct lockout_try lockout_try(
     for (; *user != '\0'; user++) {
         account = hash_mix(account, (uint64_t)tolower((unsigned char)*user));
     }
-    return (struct lockout_try){
+    return (struct lockout_attempt){
         .account = (uint32_t)(account << 16 | hash_mix(text_hash(account, password), 0) >> 48),
         .server = (uint32_t)text_hash(TEXT_HASH, server),
         .at_ms = wall_ms};
 }
 
-/* ---- The file -------------------------------------------------------------------------------- */
-
-/* The directory, locked; -1: it can't be opened. */
-static int lockout_load(struct lockout *lockout)
+/* Locks the state directory and loads the recent login attempts. Returns its descriptor, or -1. */
+static int lock_and_load_login_attempts(struct lockout *lockout)
 {
     int directory = open(lockout->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC), fd;
     ssize_t len;
@@ -96,8 +95,8 @@ static int lockout_load(struct lockout *lockout)
     return directory;
 }
 
-/* Root may write it while batond runs as the owner of the directory. */
-static void lockout_save(struct lockout *lockout, int directory)
+/* Saves the login attempts. Root chowns the file, as batond may run as the directory's owner. */
+static void save_login_attempts_and_unlock(struct lockout *lockout, int directory)
 {
     size_t len = (size_t)lockout->count * sizeof lockout->entry[0];
     struct stat owner;
@@ -119,30 +118,29 @@ static void lockout_save(struct lockout *lockout, int directory)
     close(directory);
 }
 
-/* ---- The rule -------------------------------------------------------------------------------- */
-
-static void add_entry(struct lockout *lockout, const struct lockout_try *try, bool refused)
+static void record_login_attempt(
+    struct lockout *lockout, const struct lockout_attempt *attempt, bool refused)
 {
     if (lockout->count == ENTRIES_MAX) {
         memmove(lockout->entry, lockout->entry + 1, --lockout->count * sizeof lockout->entry[0]);
     }
-    lockout->entry[lockout->count++] = (struct entry){*try, refused};
+    lockout->entry[lockout->count++] = (struct entry){*attempt, refused};
 }
 
-/* An entry from the future is of a clock that was set back since. */
-static bool still_counts(const struct entry *entry, int64_t now_ms)
+/* Returns false if a recorded login attempt has expired or is dated in the future. */
+static bool is_login_attempt_recent(const struct entry *entry, int64_t now_ms)
 {
-    return entry->try.at_ms < now_ms + LOCKOUT_ANSWER_MS &&
-           entry->try.at_ms > now_ms - (entry->refused ? LOCKOUT_WINDOW_MS : LOCKOUT_ANSWER_MS);
+    return entry->attempt.at_ms < now_ms + LOCKOUT_ANSWER_MS &&
+           entry->attempt.at_ms > now_ms - (entry->refused ? LOCKOUT_WINDOW_MS : LOCKOUT_ANSWER_MS);
 }
 
-static uint64_t key_of(const struct lockout_try *try)
+static uint64_t make_login_key(const struct lockout_attempt *attempt)
 {
-    return (uint64_t)try->account << 32 | try->server;
+    return (uint64_t)attempt->account << 32 | attempt->server;
 }
 
-/* The place of `key` among the good logins, or the last place. */
-static int place_of(const struct lockout *lockout, uint64_t key)
+/* Returns the index of `key` among the successful logins, or the last index if it is missing. */
+static int find_successful_login_index(const struct lockout *lockout, uint64_t key)
 {
     int i = 0;
 
@@ -152,12 +150,15 @@ static int place_of(const struct lockout *lockout, uint64_t key)
     return i;
 }
 
-static bool was_accepted(const struct lockout *lockout, const struct lockout_try *try)
+static bool has_login_succeeded_before(
+    const struct lockout *lockout, const struct lockout_attempt *attempt)
 {
-    return lockout->accepted[place_of(lockout, key_of(try))] == key_of(try);
+    return lockout->accepted[find_successful_login_index(lockout, make_login_key(attempt))] ==
+           make_login_key(attempt);
 }
 
-static enum lockout_verdict verdict_on(const struct lockout *lockout, const struct lockout_try *try)
+static enum lockout_verdict decide_if_login_is_allowed(
+    const struct lockout *lockout, const struct lockout_attempt *attempt)
 {
     int tries = 0, refusals = 0, refusals_here = 0;
     bool busy_here = false, just_refused = false;
@@ -165,79 +166,85 @@ static enum lockout_verdict verdict_on(const struct lockout *lockout, const stru
     for (int i = 0; i < lockout->count; i++) {
         const struct entry *entry = &lockout->entry[i];
 
-        if (entry->try.account != try->account) {
+        if (entry->attempt.account != attempt->account) {
             continue;
         }
         tries++;
         refusals += entry->refused != 0;
-        if (entry->try.server == try->server && entry->refused) {
+        if (entry->attempt.server == attempt->server && entry->refused) {
             refusals_here++;
-            just_refused = just_refused || entry->try.at_ms > try->at_ms - LOCKOUT_AGAIN_MS;
-        } else if (entry->try.server == try->server) {
+            just_refused = just_refused || entry->attempt.at_ms > attempt->at_ms - LOCKOUT_RETRY_MS;
+        } else if (entry->attempt.server == attempt->server) {
             busy_here = true;
         }
     }
-    if (refusals_here == 0 && was_accepted(lockout, try)) {
+    if (refusals_here == 0 && has_login_succeeded_before(lockout, attempt)) {
         tries -= refusals;
         refusals = 0;
     }
-    if (just_refused || refusals_here >= TRIES_OF_SERVER || refusals >= LOCKOUT_TRIES) {
-        return LOCKOUT_NO;
+    if (just_refused || refusals_here >= ATTEMPTS_PER_SERVER || refusals >= LOCKOUT_TRIES) {
+        return LOCKOUT_DENY;
     }
     return busy_here || tries >= LOCKOUT_TRIES ? LOCKOUT_WAIT : LOCKOUT_GO;
 }
 
-/* If root can't become the owner of the directory, it keeps the entries in memory. */
-static bool enter_directory(const struct lockout *lockout, struct owner_saved *saved)
+/* Switches root to the directory's owner. On failure, login attempts are kept only in memory. */
+static bool switch_uid_to_directory_owner(const struct lockout *lockout, struct owner_saved *saved)
 {
     char file[PATH_MAX];
 
     snprintf(file, sizeof file, "%s/" LOCKOUT_FILE, lockout->directory);
-    return owner_enter(file, TRUST_NO_USER, saved);
+    return owner_impersonate_path_owner(file, TRUST_NO_USER, saved);
 }
 
-enum lockout_verdict lockout_begin(struct lockout *lockout, const struct lockout_try *try)
+enum lockout_verdict lockout_check_and_record_attempt(
+    struct lockout *lockout, const struct lockout_attempt *attempt)
 {
     struct owner_saved saved;
-    int directory = enter_directory(lockout, &saved) ? lockout_load(lockout) : -1, kept = 0;
+    int directory = switch_uid_to_directory_owner(lockout, &saved)
+                        ? lock_and_load_login_attempts(lockout)
+                        : -1,
+        kept = 0;
     enum lockout_verdict verdict;
 
     for (int i = 0; i < lockout->count; i++) {
-        if (still_counts(&lockout->entry[i], try->at_ms)) {
+        if (is_login_attempt_recent(&lockout->entry[i], attempt->at_ms)) {
             lockout->entry[kept++] = lockout->entry[i];
         }
     }
     lockout->count = kept;
-    verdict = verdict_on(lockout, try);
+    verdict = decide_if_login_is_allowed(lockout, attempt);
     if (verdict == LOCKOUT_GO) {
-        add_entry(lockout, try, false);
-        lockout_save(lockout, directory);
+        record_login_attempt(lockout, attempt, false);
+        save_login_attempts_and_unlock(lockout, directory);
     } else if (directory >= 0) {
         close(directory);
     }
-    owner_leave(&saved);
+    owner_end_impersonation(&saved);
     return verdict;
 }
 
-void lockout_end(struct lockout *lockout, const struct lockout_try *try, enum lockout_answer answer)
+void lockout_record_login_result(
+    struct lockout *lockout, const struct lockout_attempt *attempt, enum lockout_answer answer)
 {
     struct owner_saved saved;
-    bool usable = enter_directory(lockout, &saved);
+    bool usable = switch_uid_to_directory_owner(lockout, &saved);
     int directory, kept = 0;
 
-    if (answer == LOCKOUT_ACCEPTED && !was_accepted(lockout, try)) {
-        lockout->accepted[place_of(lockout, 0)] = key_of(try);
+    if (answer == LOCKOUT_ACCEPTED && !has_login_succeeded_before(lockout, attempt)) {
+        lockout->accepted[find_successful_login_index(lockout, 0)] = make_login_key(attempt);
     } else if (answer == LOCKOUT_REFUSED) {
-        lockout->accepted[place_of(lockout, key_of(try))] = 0;
+        lockout->accepted[find_successful_login_index(lockout, make_login_key(attempt))] = 0;
     }
     if (usable && answer == LOCKOUT_REFUSED) {
-        mkdir(lockout->directory, 0700); /* before batond's first start there is none */
+        mkdir(lockout->directory, 0700); /* missing before batond's first start */
     }
-    directory = usable ? lockout_load(lockout) : -1;
+    directory = usable ? lock_and_load_login_attempts(lockout) : -1;
     for (int i = 0; i < lockout->count; i++) {
         const struct entry *entry = &lockout->entry[i];
-        bool here = entry->try.account == try->account && entry->try.server == try->server;
-        bool this_try = !entry->refused && entry->try.at_ms == try->at_ms;
+        bool here =
+            entry->attempt.account == attempt->account && entry->attempt.server == attempt->server;
+        bool this_try = !entry->refused && entry->attempt.at_ms == attempt->at_ms;
 
         if (!here || (!this_try && answer != LOCKOUT_ACCEPTED)) {
             lockout->entry[kept++] = *entry;
@@ -245,8 +252,8 @@ void lockout_end(struct lockout *lockout, const struct lockout_try *try, enum lo
     }
     lockout->count = kept;
     if (answer == LOCKOUT_REFUSED) {
-        add_entry(lockout, try, true);
+        record_login_attempt(lockout, attempt, true);
     }
-    lockout_save(lockout, directory);
-    owner_leave(&saved);
+    save_login_attempts_and_unlock(lockout, directory);
+    owner_end_impersonation(&saved);
 }

@@ -1,9 +1,8 @@
-/* Windows locks an account after five or ten wrong passwords. So one password of one account is
- * tried at most LOCKOUT_TRIES times in LOCKOUT_WINDOW_MS, by batond and baton together: they share
- * a file in the state directory, which is there only while a try is under way or was refused.
- *
- * No server can keep Baton out of another: each gets at most two of the tries, and one that took
- * the password last time is tried in any case. A login that succeeds does not count. */
+/* Limits login attempts, because Windows locks an account after five or ten wrong passwords. batond
+ * and baton together try one password of one account at most LOCKOUT_TRIES times in
+ * LOCKOUT_WINDOW_MS. They share a file in the state directory, which lists pending and refused
+ * attempts. Successful logins do not count. One server can't block logins to another: each gets at
+ * most two attempts, and a server that accepted the password last time is always tried. */
 #ifndef BATON_LIVE_WINDOWS_LOCKOUT_H
 #define BATON_LIVE_WINDOWS_LOCKOUT_H
 
@@ -13,27 +12,30 @@
 #define LOCKOUT_FILE      "refused-logins"
 #define LOCKOUT_TRIES     3
 #define LOCKOUT_WINDOW_MS 1800000
-#define LOCKOUT_AGAIN_MS  120000 /* from a refusal to the next try at that server */
-#define LOCKOUT_ANSWER_MS 5000   /* a try that has no answer by then holds up no other */
+#define LOCKOUT_RETRY_MS  120000 /* delay before a server that refused a login is retried */
+#define LOCKOUT_ANSWER_MS 5000   /* time after which a pending login stops blocking others */
 
 struct lockout;
 
-struct lockout_try {
-    uint32_t account, server; /* hashes; the first one of user and password */
-    int64_t at_ms;            /* wall time */
+struct lockout_attempt {
+    uint32_t account, server; /* hash of user and password; hash of the server name */
+    int64_t at_ms;            /* wall time of the login attempt */
 };
 
-/* Each is counted apart. The later ones are only reached with a password that was right before. */
+/* Kinds of Windows login, whose attempts are counted separately. All but the first happen only
+ * after the password was accepted. */
 enum lockout_stage {
     LOCKOUT_LOGIN = 0,
-    LOCKOUT_AFTER_KDC, /* NTLM at a server, which may have an account of its own by that name */
+    /* NTLM login after the KDC accepted the password; the server may have a local account of the
+     * same name */
+    LOCKOUT_AFTER_KDC,
     LOCKOUT_SHARE,
 };
 
 enum lockout_verdict {
     LOCKOUT_GO = 0,
-    LOCKOUT_WAIT, /* another try is under way: ask again in a moment */
-    LOCKOUT_NO,
+    LOCKOUT_WAIT, /* another login attempt is in progress: retry shortly */
+    LOCKOUT_DENY,
 };
 
 enum lockout_answer {
@@ -42,18 +44,21 @@ enum lockout_answer {
     LOCKOUT_REFUSED,
 };
 
-/* If `directory` can't be written, the tries of this process are counted alone. */
+/* Creates the limiter of login attempts. If `directory` is not writable, it counts per process. */
 struct lockout *lockout_new(const char *directory);
 void lockout_free(struct lockout *lockout);
 
-struct lockout_try lockout_try(
+struct lockout_attempt lockout_make_attempt_record(
     enum lockout_stage stage, const char *user, const char *password, const char *server,
     int64_t wall_ms);
-/* After LOCKOUT_GO, lockout_end is due. */
-enum lockout_verdict lockout_begin(struct lockout *lockout, const struct lockout_try *try);
-void lockout_end(
-    struct lockout *lockout, const struct lockout_try *try, enum lockout_answer answer);
-/* What a person is told after a refusal; `remembered`: it was LOCKOUT_NO, and nothing was tried. */
-const char *lockout_advice(const struct lockout *lockout, bool remembered);
+/* Decides whether a password may be tried now. LOCKOUT_GO requires lockout_record_login_result
+ * later.
+ */
+enum lockout_verdict lockout_check_and_record_attempt(
+    struct lockout *lockout, const struct lockout_attempt *attempt);
+void lockout_record_login_result(
+    struct lockout *lockout, const struct lockout_attempt *attempt, enum lockout_answer answer);
+/* Returns advice after a refused login. `remembered` means that lockout prevented the attempt. */
+const char *lockout_get_password_retry_hint(const struct lockout *lockout, bool remembered);
 
 #endif

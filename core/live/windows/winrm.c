@@ -1,4 +1,4 @@
-/* Windows hosts, and the life of the transport. */
+/* The WinRM transport's state and its list of hosts. */
 #include "live/windows/winrm_internal.h"
 
 #include "base/text.h"
@@ -8,12 +8,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#define LOGOUT_MS 2000 /* at the end, to delete all shells */
-
-static char *winrm_copy(const char *text)
-{
-    return text != NULL ? strdup(text) : NULL;
-}
+#define LOGOUT_MS 2000 /* at shutdown: timeout for deleting all shells */
 
 static void host_free(struct winrm_host *host)
 {
@@ -37,12 +32,12 @@ static struct winrm_host *host_new(struct winrm *winrm, const struct config_node
     host->winrm = winrm;
     host->name = strdup(node->name);
     host->address = strdup(node->address);
-    host->alias = winrm_copy(node->winrm.host);
+    host->alias = util_strdup_or_null(node->winrm.host);
     host->user = strdup(node->winrm.user);
-    host->secret = winrm_copy(node->winrm.secret);
-    host->keytab = winrm_copy(node->winrm.keytab);
-    host->ca_file = winrm_copy(node->winrm.ca_file);
-    host->fingerprint = winrm_copy(node->winrm.fingerprint);
+    host->secret = util_strdup_or_null(node->winrm.secret);
+    host->keytab = util_strdup_or_null(node->winrm.keytab);
+    host->ca_file = util_strdup_or_null(node->winrm.ca_file);
+    host->fingerprint = util_strdup_or_null(node->winrm.fingerprint);
     host->auth = node->winrm.auth;
     host->scheme = node->winrm.scheme;
     host->port = node->winrm.port;
@@ -50,7 +45,7 @@ static struct winrm_host *host_new(struct winrm *winrm, const struct config_node
     return host;
 }
 
-static char *winrm_format_endpoint(const struct config_node *node)
+static char *winrm_format_connection_key(const struct config_node *node)
 {
     const char *texts[] = {
         node->winrm.host, node->winrm.secret, node->winrm.keytab, node->winrm.ca_file,
@@ -59,15 +54,15 @@ static char *winrm_format_endpoint(const struct config_node *node)
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         texts[i] = texts[i] != NULL ? texts[i] : "";
     }
-    return text_format(
+    return text_format_alloc(
         "%s %s %d %d %d %s\n%s\n%s\n%s\n%s\n%s", node->name, node->address, node->winrm.port,
         (int)node->winrm.scheme, (int)node->winrm.auth, node->winrm.user, texts[0], texts[1],
         texts[2], texts[3], texts[4]);
 }
 
-struct winrm_host *winrm_host_of(struct winrm *winrm, const struct config_node *node)
+struct winrm_host *winrm_find_or_create_host(struct winrm *winrm, const struct config_node *node)
 {
-    char *endpoint = winrm_format_endpoint(node);
+    char *endpoint = winrm_format_connection_key(node);
     struct winrm_host *host;
 
     DL_FOREACH(winrm->hosts, host)
@@ -90,8 +85,8 @@ static void *winrm_create(struct live *live)
     return winrm;
 }
 
-/* Forgets the hosts that have no shell, with the scheme and addresses that were found for them. */
-static void winrm_reload(void *state, const struct config *config)
+/* Frees the WinRM hosts that have no open shell, with their cached URL scheme and addresses. */
+static void winrm_free_unused_hosts(void *state, const struct config *config)
 {
     struct winrm *winrm = state;
     struct winrm_host *host, *next;
@@ -115,10 +110,10 @@ static void winrm_destroy(void *state)
     winrm->ending = true;
     DL_FOREACH(winrm->hosts, host)
     {
-        winrm_shells_delete(host);
+        winrm_delete_closed_remote_shells(host);
     }
     while (winrm->requests > 0 && live_now_us() < end_us) {
-        live_curl_turn(live_curl(winrm->live), 50);
+        live_curl_poll(winrm->live->curl, 50);
     }
     DL_FOREACH_SAFE(winrm->hosts, host, next)
     {
@@ -131,6 +126,6 @@ static void winrm_destroy(void *state)
 }
 
 const struct transport winrm_transport = {
-    winrm_create,     winrm_reload,      winrm_destroy,     winrm_format_endpoint,
-    winrm_shell_open, winrm_shell_write, winrm_shell_close,
+    winrm_create,     winrm_free_unused_hosts, winrm_destroy,     winrm_format_connection_key,
+    winrm_shell_open, winrm_shell_write,       winrm_shell_close,
 };

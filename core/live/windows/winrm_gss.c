@@ -1,9 +1,10 @@
-/* Logging in by GSSAPI, and encrypting by that login. No call here asks a KDC: the ticket is there.
- */
+/* Authenticates and encrypts with GSSAPI. No call contacts a KDC: the ticket is fetched
+ * beforehand. */
 #include "live/windows/winrm_internal.h"
 
 #include "base/base64.h"
 #include "base/text.h"
+#include "system/spawn.h"
 
 #include <gssapi/gssapi_ext.h>
 #include <gssapi/gssapi_krb5.h>
@@ -11,21 +12,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NTLM_SIGNATURE 16 /* bytes before the data: MS-NLMP 2.2.2.9.1 */
-#define WANTED                                                                                     \
+#define NTLM_SIGNATURE 16 /* size of the signature before the data (MS-NLMP 2.2.2.9.1) */
+#define REQUIRED_FLAGS                                                                             \
     (GSS_C_MUTUAL_FLAG | GSS_C_REPLAY_FLAG | GSS_C_SEQUENCE_FLAG | GSS_C_CONF_FLAG |               \
      GSS_C_INTEG_FLAG)
 
-/* 1.3.6.1.4.1.311.2.2.10 */
-static char ntlm_number[] = "\x2b\x06\x01\x04\x01\x82\x37\x02\x02\x0a";
-static gss_OID_desc ntlm = {sizeof ntlm_number - 1, ntlm_number};
+/* The OID of NTLM, 1.3.6.1.4.1.311.2.2.10. */
+static char ntlm_oid[] = "\x2b\x06\x01\x04\x01\x82\x37\x02\x02\x0a";
+static gss_OID_desc ntlm = {sizeof ntlm_oid - 1, ntlm_oid};
 
-static gss_OID_desc *mechanism(const struct winrm_gss *gss)
+static gss_OID_desc *get_gss_mechanism(const struct winrm_gss *gss)
 {
     return gss->kerberos ? gss_mech_krb5 : &ntlm;
 }
 
-static bool gss_failed(const char *what, OM_uint32 major, OM_uint32 minor, char *why)
+static bool format_gss_error(const char *what, OM_uint32 major, OM_uint32 minor, char *why)
 {
     gss_buffer_desc text = GSS_C_EMPTY_BUFFER;
     OM_uint32 more = 0, ignored;
@@ -38,7 +39,7 @@ static bool gss_failed(const char *what, OM_uint32 major, OM_uint32 minor, char 
     return false;
 }
 
-static gss_name_t imported_name(const char *text, gss_OID type)
+static gss_name_t import_gss_name(const char *text, gss_OID type)
 {
     gss_buffer_desc buffer = {strlen(text), (void *)(uintptr_t)text};
     gss_name_t name = GSS_C_NO_NAME;
@@ -48,9 +49,8 @@ static gss_name_t imported_name(const char *text, gss_OID type)
     return name;
 }
 
-/* ---- The login ------------------------------------------------------------------------------- */
-
-bool winrm_gss_by_ticket(struct winrm_gss *gss, const char *cache, const char *service, char *why)
+bool winrm_gss_init_kerberos(
+    struct winrm_gss *gss, const char *cache, const char *service, char *why)
 {
     gss_key_value_element_desc place = {"ccache", cache};
     gss_key_value_set_desc store = {1, &place};
@@ -59,14 +59,15 @@ bool winrm_gss_by_ticket(struct winrm_gss *gss, const char *cache, const char *s
 
     winrm_gss_fini(gss);
     gss->kerberos = true;
-    gss->service = imported_name(service, GSS_KRB5_NT_PRINCIPAL_NAME);
+    gss->service = import_gss_name(service, GSS_KRB5_NT_PRINCIPAL_NAME);
     major = gss_acquire_cred_from(
         &minor, GSS_C_NO_NAME, GSS_C_INDEFINITE, &only, GSS_C_INITIATE, &store, &gss->account, NULL,
         NULL);
-    return !GSS_ERROR(major) || gss_failed("the ticket can't be used", major, minor, why);
+    return !GSS_ERROR(major) ||
+           format_gss_error("the Kerberos ticket can't be used", major, minor, why);
 }
 
-static bool has_ntlm(void)
+static bool is_ntlm_mechanism_installed(void)
 {
     gss_OID_set all = GSS_C_NO_OID_SET;
     OM_uint32 minor;
@@ -79,9 +80,9 @@ static bool has_ntlm(void)
     return found != 0;
 }
 
-/* gss-ntlmssp 1.2 loses 6 KB whenever it hashes a password, and a daemon logs in for years. So it
- * gets the NT hash, which is Kerberos' RC4 key (RFC 4757, 2). False if libkrb5 has no RC4. */
-static bool nt_hash(const char *password, char hex[33])
+/* Computes the NT hash, which is Kerberos' RC4 key (RFC 4757, 2), because gss-ntlmssp 1.2 leaks 6
+ * KB whenever it hashes a password itself. Returns false if libkrb5 has no RC4. */
+static bool compute_nt_hash(const char *password, char hex[33])
 {
     krb5_data text = {0, (unsigned)strlen(password), (char *)(uintptr_t)password}, salt = {0};
     krb5_keyblock key;
@@ -96,7 +97,7 @@ static bool nt_hash(const char *password, char hex[33])
     return true;
 }
 
-bool winrm_gss_by_password(
+bool winrm_gss_init_ntlm(
     struct winrm_gss *gss, const char *user, const char *password, const char *host, char *why)
 {
     char hash[33];
@@ -108,55 +109,60 @@ bool winrm_gss_by_password(
     char *service;
 
     winrm_gss_fini(gss);
-    if (!has_ntlm()) {
-        snprintf(why, WINRM_WHY_MAX, "this machine has no NTLM. Here: apt install gss-ntlmssp");
+    if (!is_ntlm_mechanism_installed()) {
+        const char *manager = spawn_detect_package_manager();
+
+        snprintf(
+            why, WINRM_WHY_MAX, "NTLM support is not installed on this machine: %s install %s",
+            manager, strcmp(manager, "apt") == 0 ? "gss-ntlmssp" : "gssntlmssp");
         return false;
     }
-    service = text_format("HTTP@%s", host);
-    gss->service = imported_name(service, GSS_C_NT_HOSTBASED_SERVICE);
+    service = text_format_alloc("HTTP@%s", host);
+    gss->service = import_gss_name(service, GSS_C_NT_HOSTBASED_SERVICE);
     free(service);
-    /* To Windows ".\baton" is the machine's own account; NTLM says that by naming no domain. */
-    name = imported_name(strncmp(user, ".\\", 2) == 0 ? user + 2 : user, GSS_C_NT_USER_NAME);
-    if (nt_hash(password, hash)) {
+    /* On Windows ".\baton" is a local account; in NTLM that is a user name without a domain. */
+    name = import_gss_name(strncmp(user, ".\\", 2) == 0 ? user + 2 : user, GSS_C_NT_USER_NAME);
+    if (compute_nt_hash(password, hash)) {
         secret = (gss_key_value_element_desc){"ntlmssp_nthash", hash};
     }
     major = gss_acquire_cred_from(
         &minor, name, GSS_C_INDEFINITE, &only, GSS_C_INITIATE, &store, &gss->account, NULL, NULL);
     explicit_bzero(hash, sizeof hash);
     gss_release_name(&ignored, &name);
-    return !GSS_ERROR(major) || gss_failed("NTLM can't begin", major, minor, why);
+    return !GSS_ERROR(major) || format_gss_error("can't start the NTLM login", major, minor, why);
 }
 
 bool winrm_gss_step(
-    struct winrm_gss *gss, struct winrm_http *http, const char *theirs, char **ours, char *why)
+    struct winrm_gss *gss, struct winrm_http *http, const char *server_token, char **client_token,
+    char *why)
 {
     struct gss_channel_bindings_struct binding = {
         .application_data = {http->binding_len, http->binding}};
-    char *coded = strndup(theirs, strcspn(theirs, ", "));
+    char *coded = strndup(server_token, strcspn(server_token, ", "));
     gss_buffer_desc in = GSS_C_EMPTY_BUFFER, out = GSS_C_EMPTY_BUFFER;
     OM_uint32 major, minor, flags = 0, ignored;
 
     in.value = base64_decode(coded, &in.length);
     in.length = in.value != NULL ? in.length : 0;
     major = gss_init_sec_context(
-        &minor, gss->account, &gss->context, gss->service, mechanism(gss), WANTED, GSS_C_INDEFINITE,
-        http->binding_len > 0 ? &binding : GSS_C_NO_CHANNEL_BINDINGS, &in, NULL, &out, &flags,
-        NULL);
+        &minor, gss->account, &gss->context, gss->service, get_gss_mechanism(gss), REQUIRED_FLAGS,
+        GSS_C_INDEFINITE, http->binding_len > 0 ? &binding : GSS_C_NO_CHANNEL_BINDINGS, &in, NULL,
+        &out, &flags, NULL);
     free(in.value);
     free(coded);
-    *ours = NULL;
+    *client_token = NULL;
     gss->complete = major == GSS_S_COMPLETE;
     if (GSS_ERROR(major)) {
-        gss_failed("the login failed", major, minor, why);
+        format_gss_error("the login failed", major, minor, why);
     } else if (gss->complete && !http->tls && (flags & GSS_C_CONF_FLAG) == 0) {
         snprintf(
             why, WINRM_WHY_MAX,
-            "it does not agree to encrypt, so nothing is sent. Is it WinRM that answers on port "
-            "%d, with nothing in between? Else use https",
+            "the server did not agree to encryption, so nothing was sent. Check that port %d is "
+            "WinRM, with no proxy in between, or use https",
             winrm_http_port(http));
         major = GSS_S_FAILURE;
     } else if (out.length > 0) {
-        *ours = base64_encode(out.value, out.length);
+        *client_token = base64_encode(out.value, out.length);
     }
     gss_release_buffer(&ignored, &out);
     return !GSS_ERROR(major);
@@ -174,10 +180,9 @@ void winrm_gss_fini(struct winrm_gss *gss)
     memset(gss, 0, sizeof *gss);
 }
 
-/* ---- Encryption: Kerberos keeps signature and data apart, NTLM puts one before the other ------
- */
+/* ---- Encryption: signature and data are separate in Kerberos, concatenated in NTLM ---- */
 
-static char *seal_by_kerberos(
+static char *seal_with_kerberos(
     struct winrm_gss *gss, bool kerberos_scheme, char *text, size_t *len, char *why)
 {
     gss_iov_buffer_desc part[] = {
@@ -192,14 +197,14 @@ static char *seal_by_kerberos(
     char *body = NULL;
 
     if (GSS_ERROR(major) || !encrypted) {
-        gss_failed("the message can't be encrypted", major, minor, why);
+        format_gss_error("the message can't be encrypted", major, minor, why);
     } else {
         sealed.data = malloc(sealed.data_len);
         memcpy(sealed.data, text, *len);
         if (part[2].buffer.length > 0) {
             memcpy(sealed.data + *len, part[2].buffer.value, part[2].buffer.length);
         }
-        body = wsman_sealed_write(&sealed, kerberos_scheme, len);
+        body = wsman_write_encrypted_body(&sealed, kerberos_scheme, len);
         free(sealed.data);
     }
     gss_release_iov_buffer(&minor, part, 3);
@@ -215,17 +220,17 @@ char *winrm_gss_seal(
     int encrypted = 0;
 
     if (gss->kerberos) {
-        return seal_by_kerberos(gss, kerberos_scheme, text, len, why);
+        return seal_with_kerberos(gss, kerberos_scheme, text, len, why);
     }
     major = gss_wrap(&minor, gss->context, 1, GSS_C_QOP_DEFAULT, &in, &encrypted, &out);
     if (GSS_ERROR(major) || !encrypted || out.length < NTLM_SIGNATURE) {
-        gss_failed("the message can't be encrypted", major, minor, why);
+        format_gss_error("the message can't be encrypted", major, minor, why);
     } else {
         struct wsman_sealed sealed = {
             out.value, (char *)out.value + NTLM_SIGNATURE, NTLM_SIGNATURE,
             out.length - NTLM_SIGNATURE};
 
-        body = wsman_sealed_write(&sealed, false, len);
+        body = wsman_write_encrypted_body(&sealed, false, len);
     }
     gss_release_buffer(&minor, &out);
     return body;
@@ -238,8 +243,10 @@ bool winrm_gss_unseal(struct winrm_gss *gss, char *body, size_t *len, char *why)
     OM_uint32 major, minor, ignored;
     int encrypted = 0;
 
-    if (!wsman_sealed_read(body, *len, &sealed)) {
-        snprintf(why, WINRM_WHY_MAX, "the answer is cut off; check the network to it");
+    if (!wsman_parse_encrypted_body(body, *len, &sealed)) {
+        snprintf(
+            why, WINRM_WHY_MAX,
+            "the encrypted response is truncated; check the network connection");
         return false;
     }
     if (gss->kerberos) {
@@ -255,15 +262,15 @@ bool winrm_gss_unseal(struct winrm_gss *gss, char *body, size_t *len, char *why)
         gss_buffer_desc in = {sealed.signature_len + sealed.data_len, sealed.signature};
 
         major = gss_unwrap(&minor, gss->context, &in, &out, &encrypted, NULL);
-        if (!GSS_ERROR(major)) { /* Else gss-ntlmssp has freed `out`, and left it as it was. */
+        if (!GSS_ERROR(major)) { /* On failure gss-ntlmssp leaves a dangling pointer in `out`. */
             *len = out.length < *len ? out.length : *len;
             memcpy(body, out.value, *len);
             gss_release_buffer(&ignored, &out);
         }
     }
     if (major != GSS_S_COMPLETE || !encrypted) {
-        return gss_failed(
-            "the answer was changed on its way, or is not encrypted", major, minor, why);
+        return format_gss_error(
+            "the response was modified in transit, or is not encrypted", major, minor, why);
     }
     return true;
 }

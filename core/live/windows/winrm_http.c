@@ -1,5 +1,5 @@
-/* One request on a connection of its own. A login by Kerberos or NTLM holds for one connection, so
- * libcurl may neither hand that to another request nor open a new one unnoticed. */
+/* Sends HTTP requests on a dedicated connection. A Kerberos or NTLM login is valid for one
+ * connection, so libcurl must neither share that connection nor silently open a new one. */
 #include "live/request.h"
 #include "live/windows/winrm_internal.h"
 
@@ -22,7 +22,7 @@ int winrm_http_port(const struct winrm_http *http)
                                  : CONFIG_WINRM_HTTP_PORT;
 }
 
-void winrm_http_url(const struct winrm_http *http, char *url, size_t size)
+void winrm_http_format_url(const struct winrm_http *http, char *url, size_t size)
 {
     const char *name = http->host->alias != NULL ? http->host->alias : http->host->address;
     bool six = strchr(name, ':') != NULL;
@@ -32,10 +32,8 @@ void winrm_http_url(const struct winrm_http *http, char *url, size_t size)
         six ? "]" : "", winrm_http_port(http));
 }
 
-/* ---- TLS ------------------------------------------------------------------------------------- */
-
-/* SSL_CTX_set_cert_verify_callback: this certificate and no other, whoever signed it. */
-static int is_pinned(X509_STORE_CTX *store, void *arg)
+/* Accepts only the pinned certificate, whatever its issuer (SSL_CTX_set_cert_verify_callback). */
+static int verify_pinned_certificate(X509_STORE_CTX *store, void *arg)
 {
     const char *wanted = arg;
     unsigned char digest[EVP_MAX_MD_SIZE];
@@ -55,28 +53,28 @@ static int is_pinned(X509_STORE_CTX *store, void *arg)
     return 1;
 }
 
-static CURLcode pin(CURL *easy, void *context, void *arg)
+static CURLcode install_certificate_pin_check(CURL *easy, void *context, void *arg)
 {
     (void)easy;
-    SSL_CTX_set_cert_verify_callback(context, is_pinned, arg);
+    SSL_CTX_set_cert_verify_callback(context, verify_pinned_certificate, arg);
     return CURLE_OK;
 }
 
-static void set_trust(CURL *easy, const struct winrm_host *host)
+static void set_tls_verification(CURL *easy, const struct winrm_host *host)
 {
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 1L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, host->fingerprint != NULL ? 0L : 2L);
     curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     if (host->fingerprint != NULL) {
-        curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, pin);
+        curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, install_certificate_pin_check);
         curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, host->fingerprint);
     } else if (host->ca_file != NULL) {
         curl_easy_setopt(easy, CURLOPT_CAINFO, host->ca_file);
     }
 }
 
-/* By the hash that the certificate is signed with, and SHA-256 for older ones: RFC 5929, 4.1. */
-static void note_binding(struct winrm_http *http)
+/* Hashes the certificate as it was signed, but with SHA-256 for MD5 and SHA-1 (RFC 5929, 4.1). */
+static void compute_channel_binding(struct winrm_http *http)
 {
     const struct curl_tlssessioninfo *tls = NULL;
     size_t at = strlen(BINDING_NAME);
@@ -98,38 +96,23 @@ static void note_binding(struct winrm_http *http)
     }
 }
 
-/* ---- The request ----------------------------------------------------------------------------- */
-
-/* CURLOPT_PREREQFUNCTION. If a connection breaks, libcurl sends the request again over a new one:
- * the host would carry it out twice. */
-static int on_connected(void *arg, char *their_ip, char *our_ip, int their_port, int our_port)
+/* Aborts a resend or an unexpected new connection (CURLOPT_PREREQFUNCTION). If a connection breaks,
+ * libcurl resends the request on a new one, and the host would execute it twice. */
+static int abort_if_resent_or_reconnected(
+    void *arg, char *their_ip, char *our_ip, int their_port, int our_port)
 {
     struct winrm_http *http = arg;
 
     (void)their_ip;
     (void)our_ip;
     (void)their_port;
-    if (http->sent || (http->same && our_port != http->local_port)) {
+    if (http->sent || (http->same_connection && our_port != http->local_port)) {
         return CURL_PREREQFUNC_ABORT;
     }
     http->sent = true;
     http->local_port = our_port;
-    note_binding(http);
+    compute_channel_binding(http);
     return CURL_PREREQFUNC_OK;
-}
-
-static size_t on_winrm_answer(char *data, size_t one, size_t len, void *arg)
-{
-    struct winrm_http *http = arg;
-
-    if (http->len + len > WSMAN_ANSWER_MAX) {
-        return CURL_WRITEFUNC_ERROR;
-    }
-    http->answer = realloc(http->answer, http->len + len + 1);
-    memcpy(http->answer + http->len, data, len);
-    http->len += len;
-    http->answer[http->len] = '\0';
-    return one * len;
 }
 
 static void on_winrm_done(struct curl_transfer *transfer, CURLcode code)
@@ -143,24 +126,23 @@ static void on_winrm_done(struct curl_transfer *transfer, CURLcode code)
     http->done(http, code);
 }
 
-static void set_request(struct winrm_http *http, const struct winrm_post *post)
+static void set_request_options(struct winrm_http *http, const struct winrm_post *post)
 {
     CURL *easy = http->transfer.easy;
-    char url[320], *type = text_format("Content-Type: %s", post->content_type);
+    char url[320], *type = text_format_alloc("Content-Type: %s", post->content_type);
 
-    winrm_http_url(http, url, sizeof url);
-    http->headers = curl_slist_append(curl_slist_append(NULL, "Expect:"), type);
+    winrm_http_format_url(http, url, sizeof url);
+    curl_transfer_add_header(&http->transfer, "Expect:");
+    curl_transfer_add_header(&http->transfer, type);
     free(type);
     if (post->authorization != NULL) {
-        curl_slist_append(http->headers, post->authorization);
+        curl_transfer_add_header(&http->transfer, post->authorization);
     }
     if (post->password != NULL) {
         curl_easy_setopt(easy, CURLOPT_USERNAME, http->host->user);
         curl_easy_setopt(easy, CURLOPT_PASSWORD, post->password);
     }
-    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, http->headers);
     curl_easy_setopt(easy, CURLOPT_URL, url);
-    curl_easy_setopt(easy, CURLOPT_USERAGENT, "baton");
     curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)post->len);
     curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, post->len > 0 ? post->body : "");
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)post->timeout_ms);
@@ -168,11 +150,10 @@ static void set_request(struct winrm_http *http, const struct winrm_post *post)
     curl_easy_setopt(easy, CURLOPT_SHARE, http->connection);
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 0L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 0L);
-    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
+    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, abort_if_resent_or_reconnected);
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, http);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_winrm_answer);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, http);
-    set_trust(easy, http->host);
+    curl_transfer_set_body_buffering(&http->transfer, WSMAN_RESPONSE_MAX);
+    set_tls_verification(easy, http->host);
 }
 
 bool winrm_http_post(struct winrm_http *http, const struct winrm_post *post, char *why, size_t size)
@@ -180,50 +161,42 @@ bool winrm_http_post(struct winrm_http *http, const struct winrm_post *post, cha
     struct winrm_host *host = http->host;
     struct curl_transfer *transfer = &http->transfer;
 
-    winrm_http_stop(http);
+    winrm_http_cancel_transfer(http);
     if (http->connection == NULL) {
         http->connection = curl_share_init();
         curl_share_setopt(http->connection, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
     }
-    http->same = post->same;
+    http->same_connection = post->same_connection;
     http->sent = false;
-    transfer->abrupt = true;
-    transfer->known = &host->addresses;
-    transfer->by_known = post->same || host->winrm->ending;
-    if (!curl_transfer_init(transfer, host->winrm->live, on_winrm_done, why, size)) {
-        return false;
-    }
-    set_request(http, post);
-    http->busy = curl_transfer_run(transfer, host->address, winrm_http_port(http), true, why, size);
+    transfer->reset_on_close = true;
+    transfer->address_cache = &host->addresses;
+    transfer->use_address_cache = post->same_connection || host->winrm->ending;
+    curl_transfer_init(transfer, host->winrm->live, on_winrm_done);
+    set_request_options(http, post);
+    http->busy =
+        curl_transfer_start(transfer, host->address, winrm_http_port(http), true, why, size);
     host->winrm->requests += http->busy;
     return http->busy;
 }
 
-void winrm_http_stop(struct winrm_http *http)
+void winrm_http_cancel_transfer(struct winrm_http *http)
 {
     http->host->winrm->requests -= http->busy;
     http->busy = false;
     curl_transfer_fini(&http->transfer);
-    memset(&http->transfer, 0, sizeof http->transfer);
-    curl_slist_free_all(http->headers);
-    free(http->answer);
-    http->headers = NULL;
-    http->answer = NULL;
-    http->len = 0;
 }
 
 void winrm_http_close(struct winrm_http *http)
 {
-    winrm_http_stop(http);
+    winrm_http_cancel_transfer(http);
     if (http->connection != NULL) {
         curl_share_cleanup(http->connection);
         http->connection = NULL;
     }
 }
 
-/* ---- The answer ------------------------------------------------------------------------------ */
-
-static const char *header_value(const struct winrm_http *http, const char *name, size_t index)
+static const char *get_response_header(
+    const struct winrm_http *http, const char *name, size_t index)
 {
     struct curl_header *header;
 
@@ -233,13 +206,13 @@ static const char *header_value(const struct winrm_http *http, const char *name,
                : NULL;
 }
 
-/* A header may hold several schemes, with commas between: RFC 9110, 11.6.1. */
-const char *winrm_http_offer(const struct winrm_http *http, const char *scheme)
+/* One WWW-Authenticate header may list several schemes, separated by commas (RFC 9110, 11.6.1). */
+const char *winrm_http_find_challenge(const struct winrm_http *http, const char *scheme)
 {
     size_t len = strlen(scheme);
     const char *value;
 
-    for (size_t i = 0; (value = header_value(http, "WWW-Authenticate", i)) != NULL; i++) {
+    for (size_t i = 0; (value = get_response_header(http, "WWW-Authenticate", i)) != NULL; i++) {
         for (; value != NULL; value = strchr(value, ',')) {
             value += strspn(value, ", ");
             if (strncasecmp(value, scheme, len) == 0 && strchr(", ", value[len]) != NULL) {
@@ -250,9 +223,9 @@ const char *winrm_http_offer(const struct winrm_http *http, const char *scheme)
     return NULL;
 }
 
-long winrm_http_skew_s(const struct winrm_http *http)
+long winrm_http_clock_skew_s(const struct winrm_http *http)
 {
-    const char *date = header_value(http, "Date", 0);
+    const char *date = get_response_header(http, "Date", 0);
     time_t theirs = date != NULL ? curl_getdate(date, NULL) : -1;
 
     return theirs > 0 ? (long)(theirs - time(NULL)) : 0;

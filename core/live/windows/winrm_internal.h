@@ -1,20 +1,19 @@
-/* The transport winrm: a program on a Windows node by WS-Management.
+/* The WinRM transport: runs a program on a Windows node through WS-Management.
  *
- * Each channel has a shell and a connection of its own. The connection logs in by Kerberos or NTLM,
- * and over http all messages are encrypted by that login; over https Basic is possible, too. A
- * shell that is closed is deleted in the background, and what runs in it ends with it. If the host
- * can't be reached for that, it deletes the shell itself after WINRM_LOST_MS.
+ * Each channel has its own shell and connection. The connection authenticates with Kerberos or
+ * NTLM, which over http also encrypt all messages; over https Basic is possible too. A closed shell
+ * is deleted in the background, which ends its program. If the host is unreachable, it deletes the
+ * shell itself after WINRM_SHELL_IDLE_MS.
  *
- * An abandoned request never goes on beside a later one: its packets are not sent again, and the
- * host is sent nothing else before its shell is deleted or forgotten.
+ * An abandoned request never runs concurrently with a later one: its packets are not retransmitted,
+ * and the host gets no other input until its shell is deleted or has expired.
  *
- *   winrm.c         hosts, and the life of it all
+ *   winrm.c         the transport's state and its hosts
  *   winrm_shell.c   a shell and its program, from Create to Delete
  *   winrm_link.c    a connection: its login, and one message at a time
- *   winrm_http.c    one request on that connection
- *   winrm_gss.c     the tokens of a login, and encryption by it
- *   winrm_ticket.c  Kerberos tickets, got on a thread
- */
+ *   winrm_http.c    one HTTP request on that connection
+ *   winrm_gss.c     authentication tokens and encryption
+ *   winrm_ticket.c  Kerberos tickets, fetched on a thread */
 #ifndef BATON_LIVE_WINDOWS_WINRM_INTERNAL_H
 #define BATON_LIVE_WINDOWS_WINRM_INTERNAL_H
 
@@ -25,33 +24,33 @@
 #include <event2/event.h>
 #include <gssapi/gssapi.h>
 
-#define WINRM_WHY_MAX 320
-#define WINRM_LOST_MS 180000 /* until the host deletes an unused shell by itself */
+#define WINRM_WHY_MAX       320
+#define WINRM_SHELL_IDLE_MS 180000 /* idle time after which the host deletes a shell */
 
 struct winrm {
     struct live *live;
-    struct winrm_host *hosts; /* those of an older configuration too, while they have shells */
+    struct winrm_host *hosts; /* WinRM hosts, including removed ones that still have shells */
     struct winrm_ticket *tickets;
-    bool ending;  /* the loop runs no more: only libcurl goes on */
-    int requests; /* under way in libcurl */
+    bool ending;  /* shutting down: the event loop has stopped, only libcurl runs */
+    int requests; /* number of transfers in progress in libcurl */
 };
 
 struct winrm_host {
     struct winrm *winrm;
-    char *endpoint; /* see transport.h */
+    char *endpoint; /* key that identifies the host's address and login */
     char *name, *address;
-    char *alias; /* NULL, or its name in the certificate and in Kerberos */
+    char *alias; /* host name for the certificate and for Kerberos, or NULL */
     char *user, *secret, *keytab, *ca_file, *fingerprint;
-    char *addresses; /* NULL, or what `address` was resolved to last */
+    char *addresses; /* cached resolution of `address`, or NULL */
     enum config_winrm_auth auth;
-    enum config_winrm_scheme scheme; /* CONFIG_EITHER until WinRM has answered at one */
-    int port;                        /* 0: the scheme's own */
+    enum config_winrm_scheme scheme; /* http or https; CONFIG_EITHER until detected */
+    int port;                        /* 0 for the scheme's default port */
     struct winrm_shell *shells;
     struct winrm_host *prev, *next;
 };
 
-/* The node's host, as it is configured now; made when needed. */
-struct winrm_host *winrm_host_of(struct winrm *winrm, const struct config_node *node);
+/* Returns the host for the node's current configuration, creating it if necessary. */
+struct winrm_host *winrm_find_or_create_host(struct winrm *winrm, const struct config_node *node);
 
 /* ---- winrm_shell.c --------------------------------------------------------------------------- */
 
@@ -61,27 +60,27 @@ bool winrm_shell_open(
 bool winrm_shell_write(struct channel *channel, const char *data, size_t len);
 void winrm_shell_close(struct channel *channel, bool abandoned);
 
-/* Try once more to delete the host's closed shells. */
-void winrm_shells_delete(struct winrm_host *host);
+/* Retries deleting the closed WinRM shells on the host. */
+void winrm_delete_closed_remote_shells(struct winrm_host *host);
 void winrm_shells_free(struct winrm_host *host);
 
 /* ---- winrm_link.c ---------------------------------------------------------------------------- */
 
 struct winrm_link;
 
-/* `answer` NULL: there is none, and `why` says why. The link may be freed from within. */
-typedef void winrm_answered_fn(void *arg, const struct wsman_answer *answer, const char *why);
+/* Receives a WinRM response, or NULL with the error in `why`. May free the connection. */
+typedef void winrm_response_fn(void *arg, const struct wsman_response *answer, const char *why);
 
-struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_answered_fn *done, void *arg);
+struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_response_fn *done, void *arg);
 void winrm_link_free(struct winrm_link *link);
-/* Log in if need be, and send it, once. `ask` needs no `to` and no `message_id`; its texts must
- * last until the answer. `done` is never called from within. */
-void winrm_link_ask(struct winrm_link *link, const struct wsman_ask *ask);
-/* Is it between two steps that only the loop can bring on? */
-bool winrm_link_sleeps(const struct winrm_link *link);
-/* Give the message up, without `done`. */
+/* Logs in if necessary, and sends a message exactly once. The link fills in `to` and `message_id`;
+ * the other strings must stay valid until the response. `done` is never called synchronously. */
+void winrm_link_send(struct winrm_link *link, const struct wsman_message *message);
+/* Returns true if the WinRM connection is waiting for a timer, which needs the event loop. */
+bool winrm_link_has_pending_timer(const struct winrm_link *link);
+/* Cancels the current message without calling `done`. */
 void winrm_link_cancel(struct winrm_link *link);
-const char *winrm_link_login(const struct winrm_link *link);
+const char *winrm_link_get_auth_description(const struct winrm_link *link);
 
 /* ---- winrm_http.c ---------------------------------------------------------------------------- */
 
@@ -91,71 +90,70 @@ struct winrm_http;
 
 typedef void winrm_http_fn(struct winrm_http *http, CURLcode code);
 
-/* Zeroed, with the first three set. */
+/* One HTTP connection. The caller zeroes the struct and sets `host`, `done` and `arg`. */
 struct winrm_http {
     struct winrm_host *host;
     winrm_http_fn *done;
     void *arg;
     bool tls;
-    CURLSH *connection; /* libcurl keeps it there between two requests, for nobody else */
-    int local_port;     /* of the connection */
-    bool same;          /* the request may only go over the connection of the last one */
-    bool sent;          /* it may have reached the host */
+    CURLSH *connection;   /* private libcurl cache that keeps the connection between requests */
+    int local_port;       /* local port, which identifies the connection */
+    bool same_connection; /* the request must reuse the previous connection */
+    bool sent;            /* the request may have reached the host */
     bool busy;
     struct curl_transfer transfer;
-    struct curl_slist *headers;
-    char binding[WINRM_BINDING_MAX]; /* of the connection's certificate: RFC 5929, 4 */
+    char binding[WINRM_BINDING_MAX]; /* TLS channel binding (RFC 5929, 4) */
     size_t binding_len;
     long status;
-    char *answer;
-    size_t len;
 };
 
 struct winrm_post {
-    const char *authorization; /* NULL, or the whole header */
-    const char *password;      /* NULL, or for Basic */
+    const char *authorization; /* complete Authorization header, or NULL */
+    const char *password;      /* password for Basic authentication, or NULL */
     const char *content_type, *body;
     size_t len;
     int64_t timeout_ms, connect_ms;
-    bool same;
+    bool same_connection;
 };
 
 int winrm_http_port(const struct winrm_http *http);
-void winrm_http_url(const struct winrm_http *http, char *url, size_t size);
-/* False: it can't begin, with the sentence. What the last request has left is gone. */
+void winrm_http_format_url(const struct winrm_http *http, char *url, size_t size);
+/* Starts a POST and discards the previous response. Returns false with the error in `why`. */
 bool winrm_http_post(
     struct winrm_http *http, const struct winrm_post *post, char *why, size_t size);
-/* What follows the scheme in the answer's WWW-Authenticate, "" if nothing; NULL: it is not offered.
- */
-const char *winrm_http_offer(const struct winrm_http *http, const char *scheme);
-/* By how many seconds the host's clock is ahead, as its answer says; 0: it does not say. */
-long winrm_http_skew_s(const struct winrm_http *http);
-/* End the request. */
-void winrm_http_stop(struct winrm_http *http);
-/* End the request, and close the connection. */
+/* Returns the text after `scheme` in the response's WWW-Authenticate header ("" if there is none),
+ * or NULL if the scheme is not offered. */
+const char *winrm_http_find_challenge(const struct winrm_http *http, const char *scheme);
+/* Returns how many seconds the host's clock is ahead, by the Date header; 0 if there is none. */
+long winrm_http_clock_skew_s(const struct winrm_http *http);
+/* Ends the current request, but keeps the connection. */
+void winrm_http_cancel_transfer(struct winrm_http *http);
+/* Ends the current request and closes the connection. */
 void winrm_http_close(struct winrm_http *http);
 
 /* ---- winrm_gss.c ----------------------------------------------------------------------------- */
 
-struct winrm_gss { /* zeroed: no login */
+struct winrm_gss { /* GSSAPI state of a login; zeroed if there is none */
     gss_cred_id_t account;
     gss_name_t service;
     gss_ctx_id_t context;
     bool kerberos, complete;
 };
 
-/* Each of these returns false with a sentence in `why`, of WINRM_WHY_MAX bytes. */
-bool winrm_gss_by_ticket(struct winrm_gss *gss, const char *cache, const char *service, char *why);
-bool winrm_gss_by_password(
+/* On failure, the following functions write an error into `why`, which has WINRM_WHY_MAX bytes. */
+bool winrm_gss_init_kerberos(
+    struct winrm_gss *gss, const char *cache, const char *service, char *why);
+bool winrm_gss_init_ntlm(
     struct winrm_gss *gss, const char *user, const char *password, const char *host, char *why);
-/* Take the host's token (base64; "" for the first step), and make the next one: malloc'd, NULL if
- * there is none. */
+/* Processes the server's token (base64; "" for the first step), and produces the next client token:
+ * malloc'd, or NULL if there is none. */
 bool winrm_gss_step(
-    struct winrm_gss *gss, struct winrm_http *http, const char *theirs, char **ours, char *why);
-/* Encrypt `text`, which is spoilt by that. The body is malloc'd; NULL: it can't. */
+    struct winrm_gss *gss, struct winrm_http *http, const char *server_token, char **client_token,
+    char *why);
+/* Encrypts `text`, which may be overwritten. Returns a malloc'd HTTP body, or NULL on failure. */
 char *winrm_gss_seal(
     struct winrm_gss *gss, bool kerberos_scheme, char *text, size_t *len, char *why);
-/* Decrypt in place: the text is the first `len` bytes of `body` afterwards. */
+/* Decrypts `body` in place, and sets `len` to the length of the plaintext. */
 bool winrm_gss_unseal(struct winrm_gss *gss, char *body, size_t *len, char *why);
 void winrm_gss_fini(struct winrm_gss *gss);
 
@@ -163,23 +161,23 @@ void winrm_gss_fini(struct winrm_gss *gss);
 
 enum winrm_ticket_state {
     WINRM_TICKET_READY = 0,
-    WINRM_TICKET_COMING,  /* ask again in a moment */
-    WINRM_TICKET_NONE,    /* Kerberos can't be had now; NTLM may */
+    WINRM_TICKET_PENDING, /* the ticket is being fetched: retry shortly */
+    WINRM_TICKET_NONE,    /* Kerberos is unavailable; NTLM may work */
     WINRM_TICKET_REFUSED, /* the password is wrong, or the account is locked */
 };
 
-struct winrm_ticket_said { /* its texts last until the next call */
+struct winrm_ticket_result { /* the strings are valid until the next call */
     enum winrm_ticket_state state;
-    const char *cache, *service; /* READY */
-    const char *why;             /* NONE, REFUSED */
-    bool password_is_right;      /* the KDC has taken it */
-    bool remembered;             /* the KDC was not asked this time */
+    const char *cache, *service; /* set for WINRM_TICKET_READY */
+    const char *why;             /* error for WINRM_TICKET_NONE and _REFUSED */
+    bool password_is_right;      /* the KDC has accepted the password */
+    bool remembered;             /* cached result; the KDC was not contacted */
 };
 
-/* A ticket for the host. If there is none, or it grows old, one is got meanwhile. */
-struct winrm_ticket_said winrm_ticket_for(struct winrm_host *host);
-/* The host did not take it. False: it is a new one, so another would fare no better. */
-bool winrm_ticket_drop(struct winrm_host *host);
+/* Returns the host's Kerberos ticket. A missing or old ticket is fetched in the background. */
+struct winrm_ticket_result winrm_ticket_get(struct winrm_host *host);
+/* Discards a rejected ticket. Returns false if it is fresh, so that a new one would not help. */
+bool winrm_ticket_discard_unless_fresh(struct winrm_host *host);
 void winrm_tickets_free(struct winrm *winrm);
 
 #endif

@@ -1,9 +1,9 @@
-/* A connection to a host: its login, and then one message at a time.
+/* A connection to a WinRM host: authenticates, and then sends one message at a time.
  *
- * A login is made of empty requests (RFC 4559): the first one learns what the host offers, the next
- * ones carry the tokens. Kerberos is tried if the account may be one of a domain; if no ticket can
- * be had, or the host does not take it, NTLM is, as Windows itself does. With a keytab it never is.
- */
+ * A login consists of empty requests (RFC 4559): the first discovers the host's authentication
+ * schemes, and the next ones carry the tokens. Kerberos is tried if the account may be a domain
+ * account. If no ticket is available or the host rejects it, the link falls back to NTLM, as
+ * Windows does. With a keytab there is no fallback. */
 #include "live/request.h"
 #include "live/secret.h"
 #include "live/windows/lockout.h"
@@ -19,10 +19,10 @@
 #include <sys/random.h>
 
 #define CONNECT_MS       10000
-#define CONNECT_FIRST_MS 2500  /* for http, if https may be the way instead */
-#define ANSWER_MS        10000 /* for a step of a login, and beyond a message's OperationTimeout */
-#define AGAIN_US         20000 /* for a ticket that comes, or another try of the password */
-#define SKEW_MAX_S       300   /* what Kerberos allows by default */
+#define CONNECT_FIRST_MS 2500  /* connect timeout for http if https is the fallback */
+#define RESPONSE_MS      10000 /* timeout of a login step; also added to OperationTimeout */
+#define RETRY_US         20000 /* poll interval for a pending ticket or password attempt */
+#define SKEW_MAX_S       300   /* clock skew that Kerberos allows by default */
 #define SOAP             "application/soap+xml;charset=UTF-8"
 
 typedef void link_step_fn(struct winrm_link *link);
@@ -31,33 +31,33 @@ struct winrm_link {
     struct winrm_host *host;
     struct winrm_http http;
     struct winrm_gss gss;
-    link_step_fn *next; /* when the request is answered, or the timer fires */
+    link_step_fn *next; /* step to run when the response arrives or the timer fires */
     struct event *timer;
-    /* The login */
+    /* State of the login: */
     bool logged_in;
-    bool kerberos_scheme, negotiate_scheme; /* offered */
+    bool kerberos_scheme, negotiate_scheme; /* schemes that the host offers */
     long skew_s;
-    char *token; /* the next one to be sent */
-    bool opens;  /* it is the first of its login, and may go over a new connection */
+    char *token;         /* next Kerberos or NTLM token to send */
+    bool is_first_token; /* `token` begins a login, so a new connection may be used */
     enum lockout_stage stage;
-    bool trying; /* lockout_end is due */
-    struct lockout_try try;
-    char other_way[WINRM_WHY_MAX]; /* why Kerberos, or http, did not do; "": it was not tried */
+    bool attempting; /* lockout_record_login_result must still be called */
+    struct lockout_attempt attempt;
+    char fallback_reason[WINRM_WHY_MAX]; /* why Kerberos or http failed; "" if not tried */
     char login[WINRM_WHY_MAX];
-    /* The message */
-    struct wsman_ask ask;
+    /* State of the current message: */
+    struct wsman_message message;
     char message_id[WSMAN_ID_MAX];
-    int logins; /* that were begun for it */
+    int logins; /* number of logins started for this message */
     char why[2 * WINRM_WHY_MAX];
-    winrm_answered_fn *done;
+    winrm_response_fn *done;
     void *arg;
 };
 
-static void greet(struct winrm_link *link);
-static void send_message(struct winrm_link *link);
+static void begin_authentication(struct winrm_link *link);
+static void send_wsman_message(struct winrm_link *link);
 
-/* A version 4 UUID (RFC 4122, 4.4). */
-static void new_message_id(char out[WSMAN_ID_MAX])
+/* Generates a message ID from a version 4 UUID (RFC 4122, 4.4). */
+static void generate_message_id(char out[WSMAN_ID_MAX])
 {
     unsigned char r[16] = {0};
 
@@ -71,19 +71,19 @@ static void new_message_id(char out[WSMAN_ID_MAX])
         r[15]);
 }
 
-/* ---- Steps, and their ends ------------------------------------------------------------------- */
+/* ---- Steps and failures ---- */
 
-static void try_ended(struct winrm_link *link, enum lockout_answer answer)
+static void record_password_attempt_result(struct winrm_link *link, enum lockout_answer answer)
 {
-    if (link->trying) {
-        lockout_end(live_lockout(link->host->winrm->live), &link->try, answer);
+    if (link->attempting) {
+        lockout_record_login_result(link->host->winrm->live->lockout, &link->attempt, answer);
     }
-    link->trying = false;
+    link->attempting = false;
 }
 
-static void log_out(struct winrm_link *link)
+static void reset_winrm_connection(struct winrm_link *link)
 {
-    try_ended(link, LOCKOUT_UNANSWERED);
+    record_password_attempt_result(link, LOCKOUT_UNANSWERED);
     event_del(link->timer);
     winrm_http_close(&link->http);
     winrm_gss_fini(&link->gss);
@@ -93,13 +93,13 @@ static void log_out(struct winrm_link *link)
     link->logged_in = false;
 }
 
-static void go_on_later(struct winrm_link *link, link_step_fn *next, long us)
+static void schedule_winrm_callback(struct winrm_link *link, link_step_fn *next, long us)
 {
     link->next = next;
     event_add(link->timer, &(struct timeval){0, us});
 }
 
-static void on_link_timer(evutil_socket_t fd, short what, void *arg)
+static void on_winrm_connection_timer(evutil_socket_t fd, short what, void *arg)
 {
     struct winrm_link *link = arg;
 
@@ -108,7 +108,7 @@ static void on_link_timer(evutil_socket_t fd, short what, void *arg)
     link->next(link);
 }
 
-static void tell_failure(struct winrm_link *link)
+static void report_winrm_failure(struct winrm_link *link)
 {
     link->next = NULL;
     link->done(link->arg, NULL, link->why);
@@ -122,153 +122,157 @@ __attribute__((format(printf, 2, 3))) static void link_fail(
     va_start(values, format);
     vsnprintf(link->why, sizeof link->why, format, values);
     va_end(values);
-    text_mend(link->why);
-    log_out(link);
-    go_on_later(link, tell_failure, 0);
+    text_repair_utf8(link->why);
+    reset_winrm_connection(link);
+    schedule_winrm_callback(link, report_winrm_failure, 0);
 }
 
-static void link_post(struct winrm_link *link, struct winrm_post *post, link_step_fn *next)
+static void post_winrm_request(struct winrm_link *link, struct winrm_post *post, link_step_fn *next)
 {
     char why[WINRM_WHY_MAX];
 
     post->content_type = post->content_type != NULL ? post->content_type : SOAP;
     post->connect_ms =
         link->host->scheme == CONFIG_EITHER && !link->http.tls ? CONNECT_FIRST_MS : CONNECT_MS;
-    post->timeout_ms += ANSWER_MS;
+    post->timeout_ms += RESPONSE_MS;
     link->next = next;
     if (!winrm_http_post(&link->http, post, why, sizeof why)) {
         link_fail(link, "%s", why);
     }
 }
 
-/* The connection of a login was lost, and the message is not carried out. */
+/* Logs in again after the authenticated connection was lost before the message was executed. */
 static void log_in_again(struct winrm_link *link)
 {
     if (link->logins >= 3) {
         link_fail(
-            link, "it forgets each login at once. Is a proxy in between? Baton needs a direct "
-                  "connection");
+            link, "the server drops each login immediately. Remove any proxy in between: Baton "
+                  "needs a direct connection");
     } else {
-        log_out(link);
-        greet(link);
+        reset_winrm_connection(link);
+        begin_authentication(link);
     }
 }
 
-static void fail_for_status(struct winrm_link *link)
+static void fail_on_http_status(struct winrm_link *link)
 {
     const struct winrm_http *http = &link->http;
     int port = winrm_http_port(http);
 
-    if (http->len > 0 && strcasestr(http->answer, "<html") != NULL) {
+    if (http->transfer.body_len > 0 && strcasestr(http->transfer.body, "<html") != NULL) {
         link_fail(
             link,
             "a web page (HTTP %ld) answers on port %d, not WinRM: check port=, and remove any "
             "proxy in between",
             http->status, port);
-    } else if (http->status == 500 && http->len == 0) {
+    } else if (http->status == 500 && http->transfer.body_len == 0) {
         link_fail(
-            link,
-            "HTTP 500 with no text: it wants the messages encrypted, and did not take the login "
-            "for that. Remove any proxy in between; otherwise run there: Restart-Service WinRM");
+            link, "HTTP 500 with no body: the server requires encrypted messages, but did not "
+                  "accept the login for encryption. Remove any proxy in between, or run on the "
+                  "server: Restart-Service WinRM");
     } else {
         link_fail(
             link,
-            "HTTP status %ld: is it WinRM that answers on port %d? There: Enable-PSRemoting -Force",
+            "HTTP status %ld: check that port %d is WinRM. On the server: Enable-PSRemoting -Force",
             http->status, port);
     }
 }
 
-static void fail_for_password(struct winrm_link *link, bool remembered)
+static void fail_on_refused_password(struct winrm_link *link, bool remembered)
 {
-    const char *advice = lockout_advice(live_lockout(link->host->winrm->live), remembered);
+    const char *advice =
+        lockout_get_password_retry_hint(link->host->winrm->live->lockout, remembered);
 
-    if (link->other_way[0] != '\0') {
+    if (link->fallback_reason[0] != '\0') {
         link_fail(
-            link, "%s. NTLM is refused, too: if the password is wrong, correct the <secret>. %s",
-            link->other_way, advice);
+            link,
+            "%s. The NTLM login was refused too: if the password is wrong, correct the <secret>. "
+            "%s",
+            link->fallback_reason, advice);
         return;
     }
     link_fail(
         link,
-        "the account %.64s is refused: correct its <secret>, or make it an administrator there%s. "
-        "%s",
+        "the account %.64s is refused: correct its <secret>, or make it an administrator on the "
+        "server%s. %s",
         link->host->user, link->host->auth == CONFIG_BASIC ? ", and allow Basic" : "", advice);
 }
 
-/* True: the password may be tried now. Else `again` is called later, or the link has failed. */
-static bool may_try(struct winrm_link *link, link_step_fn *again)
+/* Returns true if the password may be tried now; otherwise schedules `retry` or fails the link. */
+static bool check_lockout_before_login(struct winrm_link *link, link_step_fn *retry)
 {
     struct winrm *winrm = link->host->winrm;
     enum lockout_verdict verdict;
 
-    link->try.at_ms = live_wall_ms(winrm->live);
-    verdict = lockout_begin(live_lockout(winrm->live), &link->try);
-    link->trying = verdict == LOCKOUT_GO;
-    if (verdict == LOCKOUT_NO) {
-        fail_for_password(link, true);
+    link->attempt.at_ms = live_wall_ms();
+    verdict = lockout_check_and_record_attempt(winrm->live->lockout, &link->attempt);
+    link->attempting = verdict == LOCKOUT_GO;
+    if (verdict == LOCKOUT_DENY) {
+        fail_on_refused_password(link, true);
         return false;
     }
     if (verdict == LOCKOUT_WAIT && !winrm->ending) {
-        go_on_later(link, again, AGAIN_US);
+        schedule_winrm_callback(link, retry, RETRY_US);
         return false;
     }
     return true;
 }
 
-static bool read_secret(struct winrm_link *link, char password[SECRET_MAX + 1])
+static bool read_winrm_password(struct winrm_link *link, char password[SECRET_MAX + 1])
 {
     const struct winrm_host *host = link->host;
     char why[WINRM_WHY_MAX];
 
-    if (!secret_read(live_config(host->winrm->live), host->secret, password, why, sizeof why)) {
+    if (!secret_read(host->winrm->live->config, host->secret, password, why, sizeof why)) {
         link_fail(link, "%s", why);
         return false;
     }
-    link->try =
-        lockout_try(link->stage, host->user, password, host->name, live_wall_ms(host->winrm->live));
+    link->attempt =
+        lockout_make_attempt_record(link->stage, host->user, password, host->name, live_wall_ms());
     return true;
 }
 
 /* ---- The login ------------------------------------------------------------------------------- */
 
-static const char *scheme_of_login(const struct winrm_link *link)
+static const char *get_auth_scheme(const struct winrm_link *link)
 {
     return link->gss.kerberos && link->kerberos_scheme ? "Kerberos" : "Negotiate";
 }
 
-static void logged_in_by(struct winrm_link *link, const char *how)
+static void mark_logged_in(struct winrm_link *link, const char *how)
 {
-    try_ended(link, LOCKOUT_ACCEPTED);
+    record_password_attempt_result(link, LOCKOUT_ACCEPTED);
     link->logged_in = true;
     snprintf(
         link->login, sizeof link->login, "by %s, %s, on port %d%s%.200s", how,
         link->http.tls ? "in TLS" : "encrypted", winrm_http_port(&link->http),
-        link->other_way[0] != '\0' ? "; " : "", link->other_way);
+        link->fallback_reason[0] != '\0' ? "; " : "", link->fallback_reason);
 }
 
-static void on_token_answered(struct winrm_link *link);
+static void on_auth_token_response(struct winrm_link *link);
 
-/* Of NTLM's two tokens the second one proves the password. Windows closes the connection after a
- * 401 that has no token. */
-static void send_token(struct winrm_link *link)
+/* Sends the next authentication token. Only NTLM's second token proves the password, so only that
+ * one counts towards the lockout. Windows closes the connection after a 401 without a token. */
+static void send_auth_token(struct winrm_link *link)
 {
-    struct winrm_post post = {.same = !link->opens};
+    struct winrm_post post = {.same_connection = !link->is_first_token};
     char *header;
 
-    if (!link->gss.kerberos && link->gss.complete && !may_try(link, send_token)) {
+    if (!link->gss.kerberos && link->gss.complete &&
+        !check_lockout_before_login(link, send_auth_token)) {
         return;
     }
     post.authorization = header =
-        text_format("Authorization: %s %s", scheme_of_login(link), link->token);
-    link_post(link, &post, on_token_answered);
+        text_format_alloc("Authorization: %s %s", get_auth_scheme(link), link->token);
+    post_winrm_request(link, &post, on_auth_token_response);
     free(header);
 }
 
-static bool next_token(struct winrm_link *link, const char *theirs, char *why)
+static bool generate_next_auth_token(struct winrm_link *link, const char *server_token, char *why)
 {
     free(link->token);
-    link->opens = theirs[0] == '\0';
-    return winrm_gss_step(&link->gss, &link->http, theirs, &link->token, why);
+    link->is_first_token = server_token[0] == '\0';
+    return winrm_gss_step(&link->gss, &link->http, server_token, &link->token, why);
 }
 
 static void begin_ntlm(struct winrm_link *link)
@@ -276,21 +280,22 @@ static void begin_ntlm(struct winrm_link *link)
     const struct winrm_host *host = link->host;
     char password[SECRET_MAX + 1], why[WINRM_WHY_MAX];
 
-    if (host->keytab != NULL || (!link->negotiate_scheme && link->other_way[0] != '\0')) {
-        link_fail(link, "%s", link->other_way);
+    if (host->keytab != NULL || (!link->negotiate_scheme && link->fallback_reason[0] != '\0')) {
+        link_fail(link, "%s", link->fallback_reason);
     } else if (!link->negotiate_scheme) {
         link_fail(
-            link,
-            "it offers no NTLM. There: Set-Item WSMan:\\localhost\\Service\\Auth\\Negotiate $true");
-    } else if (read_secret(link, password)) {
-        if (winrm_gss_by_password(
+            link, "the server does not offer NTLM. On the server: Set-Item "
+                  "WSMan:\\localhost\\Service\\Auth\\Negotiate $true");
+    } else if (read_winrm_password(link, password)) {
+        if (winrm_gss_init_ntlm(
                 &link->gss, host->user, password, host->alias != NULL ? host->alias : host->address,
                 why) &&
-            next_token(link, "", why)) {
-            send_token(link);
+            generate_next_auth_token(link, "", why)) {
+            send_auth_token(link);
         } else {
             link_fail(
-                link, "%s%s%s", link->other_way, link->other_way[0] != '\0' ? "; and " : "", why);
+                link, "%s%s%s", link->fallback_reason,
+                link->fallback_reason[0] != '\0' ? "; and " : "", why);
         }
     }
     explicit_bzero(password, sizeof password);
@@ -298,23 +303,24 @@ static void begin_ntlm(struct winrm_link *link)
 
 static void begin_kerberos(struct winrm_link *link);
 
-/* A ticket may have expired, or be for a key that the host has changed since: a new one is tried.
- */
-static void ticket_failed(struct winrm_link *link, const char *why)
+/* Retries with a new ticket, because the old one may have expired or be for an outdated host key;
+ * then falls back to NTLM. */
+static void retry_kerberos_or_fall_back(struct winrm_link *link, const char *why)
 {
     if (labs(link->skew_s) >= SKEW_MAX_S) {
         snprintf(
-            link->other_way, sizeof link->other_way,
-            "its clock is %ld min off, too much for Kerberos. There: w32tm /resync /force",
+            link->fallback_reason, sizeof link->fallback_reason,
+            "the server's clock is %ld min off, too much for Kerberos. On the server: w32tm "
+            "/resync /force",
             labs(link->skew_s) / 60);
-    } else if (link->logins++ < 2 && winrm_ticket_drop(link->host)) {
+    } else if (link->logins++ < 2 && winrm_ticket_discard_unless_fresh(link->host)) {
         begin_kerberos(link);
         return;
     } else {
         snprintf(
-            link->other_way, sizeof link->other_way,
+            link->fallback_reason, sizeof link->fallback_reason,
             "the Kerberos ticket of %.64s is refused%s%.100s. Check host=, and that the account is "
-            "an administrator there",
+            "an administrator on the server",
             link->host->user, why[0] != '\0' ? ": " : "", why);
     }
     begin_ntlm(link);
@@ -322,87 +328,88 @@ static void ticket_failed(struct winrm_link *link, const char *why)
 
 static void begin_kerberos(struct winrm_link *link)
 {
-    struct winrm_ticket_said ticket = winrm_ticket_for(link->host);
+    struct winrm_ticket_result ticket = winrm_ticket_get(link->host);
     char why[WINRM_WHY_MAX];
 
     link->stage = ticket.password_is_right ? LOCKOUT_AFTER_KDC : LOCKOUT_LOGIN;
     switch (ticket.state) {
-    case WINRM_TICKET_COMING:
-        go_on_later(link, begin_kerberos, AGAIN_US);
+    case WINRM_TICKET_PENDING:
+        schedule_winrm_callback(link, begin_kerberos, RETRY_US);
         break;
     case WINRM_TICKET_REFUSED:
         link_fail(
             link, "%s. %s", ticket.why,
-            lockout_advice(live_lockout(link->host->winrm->live), ticket.remembered));
+            lockout_get_password_retry_hint(link->host->winrm->live->lockout, ticket.remembered));
         break;
     case WINRM_TICKET_NONE:
-        snprintf(link->other_way, sizeof link->other_way, "%s", ticket.why);
+        snprintf(link->fallback_reason, sizeof link->fallback_reason, "%s", ticket.why);
         begin_ntlm(link);
         break;
     case WINRM_TICKET_READY:
-        if (winrm_gss_by_ticket(&link->gss, ticket.cache, ticket.service, why) &&
-            next_token(link, "", why)) {
-            send_token(link);
+        if (winrm_gss_init_kerberos(&link->gss, ticket.cache, ticket.service, why) &&
+            generate_next_auth_token(link, "", why)) {
+            send_auth_token(link);
         } else {
-            ticket_failed(link, why);
+            retry_kerberos_or_fall_back(link, why);
         }
     }
 }
 
-static void on_token_answered(struct winrm_link *link)
+static void on_auth_token_response(struct winrm_link *link)
 {
-    const char *theirs = winrm_http_offer(&link->http, scheme_of_login(link));
-    bool refused = link->http.status == 401, has_token = theirs != NULL && theirs[0] != '\0';
-    bool was_last = link->gss.complete, good = true;
+    const char *server_token = winrm_http_find_challenge(&link->http, get_auth_scheme(link));
+    bool refused = link->http.status == 401,
+         has_token = server_token != NULL && server_token[0] != '\0';
+    bool was_last = link->gss.complete, ok = true;
     char why[WINRM_WHY_MAX] = "";
 
     if (!was_last && has_token) {
-        good = next_token(link, theirs, why);
+        ok = generate_next_auth_token(link, server_token, why);
     }
     if (!refused && link->http.status != 200) {
-        fail_for_status(link);
-    } else if (link->gss.kerberos && (refused || !good)) {
-        ticket_failed(link, why);
-    } else if (!good) {
+        fail_on_http_status(link);
+    } else if (link->gss.kerberos && (refused || !ok)) {
+        retry_kerberos_or_fall_back(link, why);
+    } else if (!ok) {
         link_fail(link, "%s", why);
     } else if (refused && was_last) {
-        try_ended(link, LOCKOUT_REFUSED);
-        fail_for_password(link, false);
+        record_password_attempt_result(link, LOCKOUT_REFUSED);
+        fail_on_refused_password(link, false);
     } else if (refused && !has_token) {
         link_fail(
-            link, "it takes no NTLM: %s",
-            link->other_way[0] != '\0' ? link->other_way
-                                       : "use an account of its domain, user=\"name@REALM\"");
+            link, "the server does not accept NTLM: %s",
+            link->fallback_reason[0] != '\0' ? link->fallback_reason
+                                             : "use a domain account, user=\"name@REALM\"");
     } else if (refused) {
-        send_token(link);
+        send_auth_token(link);
     } else if (link->gss.complete && (was_last || link->gss.kerberos)) {
-        logged_in_by(link, link->gss.kerberos ? "Kerberos" : "NTLM");
-        send_message(link);
+        mark_logged_in(link, link->gss.kerberos ? "Kerberos" : "NTLM");
+        send_wsman_message(link);
     } else {
         link_fail(
             link,
-            "it does not finish the login, so it would not encrypt, and nothing is sent. Is it "
-            "WinRM that answers on port %d?",
+            "the server did not complete the login, so encryption is impossible and nothing was "
+            "sent. Check that port %d is WinRM",
             winrm_http_port(&link->http));
     }
 }
 
-static void on_greeted(struct winrm_link *link)
+static void on_challenge_response(struct winrm_link *link)
 {
     struct winrm_host *host = link->host;
 
     if (link->http.status != 401) {
-        fail_for_status(link);
+        fail_on_http_status(link);
         return;
     }
     host->scheme = link->http.tls ? CONFIG_HTTPS : CONFIG_HTTP;
-    link->kerberos_scheme = winrm_http_offer(&link->http, "Kerberos") != NULL;
-    link->negotiate_scheme = winrm_http_offer(&link->http, "Negotiate") != NULL;
-    link->skew_s = winrm_http_skew_s(&link->http);
-    link->other_way[0] = '\0';
+    link->kerberos_scheme = winrm_http_find_challenge(&link->http, "Kerberos") != NULL;
+    link->negotiate_scheme = winrm_http_find_challenge(&link->http, "Negotiate") != NULL;
+    link->skew_s = winrm_http_clock_skew_s(&link->http);
+    link->fallback_reason[0] = '\0';
     link->stage = LOCKOUT_LOGIN;
-    if (!link->kerberos_scheme && !link->negotiate_scheme && link->http.len > 0) {
-        fail_for_status(link);
+    if (!link->kerberos_scheme && !link->negotiate_scheme && link->http.transfer.body_len > 0) {
+        fail_on_http_status(link);
     } else if (
         host->keytab != NULL || strchr(host->user, '@') != NULL ||
         (link->kerberos_scheme && strchr(host->user, '\\') == NULL)) {
@@ -412,30 +419,30 @@ static void on_greeted(struct winrm_link *link)
     }
 }
 
-static void greet(struct winrm_link *link)
+static void begin_authentication(struct winrm_link *link)
 {
     link->logins++;
     link->http.tls = link->host->scheme == CONFIG_HTTPS;
     if (link->host->auth == CONFIG_BASIC) {
-        send_message(link);
+        send_wsman_message(link);
     } else {
-        link_post(link, &(struct winrm_post){0}, on_greeted);
+        post_winrm_request(link, &(struct winrm_post){0}, on_challenge_response);
     }
 }
 
 /* ---- The message ----------------------------------------------------------------------------- */
 
-/* What a fault says goes to the log, and a server may repeat the password of Basic in it. */
-static void blot_basic(struct winrm_link *link)
+/* Redacts the Basic password in a fault, because a server may echo it and faults are logged. */
+static void redact_basic_password(struct winrm_link *link)
 {
     const struct winrm_host *host = link->host;
     char secret[SECRET_MAX + 1] = "", why[WINRM_WHY_MAX], *both, *header;
 
-    if (secret_read(live_config(host->winrm->live), host->secret, secret, why, sizeof why)) {
-        both = text_format("%s:%s", host->user, secret);
+    if (secret_read(host->winrm->live->config, host->secret, secret, why, sizeof why)) {
+        both = text_format_alloc("%s:%s", host->user, secret);
         header = base64_encode(both, strlen(both));
-        secret_blot(link->http.answer, link->http.len, secret);
-        secret_blot(link->http.answer, link->http.len, header);
+        secret_redact(link->http.transfer.body, link->http.transfer.body_len, secret);
+        secret_redact(link->http.transfer.body, link->http.transfer.body_len, header);
         explicit_bzero(both, strlen(both));
         free(both);
         free(header);
@@ -443,149 +450,154 @@ static void blot_basic(struct winrm_link *link)
     explicit_bzero(secret, sizeof secret);
 }
 
-static void tell_answer(struct winrm_link *link)
+static void deliver_response(struct winrm_link *link)
 {
-    struct wsman_answer answer;
+    struct wsman_response answer;
     struct baton_error error;
 
-    if (wsman_read(&link->ask, link->http.answer, link->http.len, &answer, &error) != BATON_OK) {
-        link_fail(link, "%s; check the network to it, and remove any proxy in between", error.text);
+    if (wsman_parse_response(
+            &link->message, link->http.transfer.body, link->http.transfer.body_len, &answer,
+            &error) != BATON_OK) {
+        link_fail(
+            link, "%s; check the network connection, and remove any proxy in between", error.text);
     } else {
-        winrm_http_stop(&link->http);
+        winrm_http_cancel_transfer(&link->http);
         link->next = NULL;
         link->done(link->arg, &answer, "");
     }
-    wsman_answer_fini(&answer);
+    wsman_response_fini(&answer);
 }
 
-static void on_message_answered(struct winrm_link *link)
+static void on_message_response(struct winrm_link *link)
 {
     struct winrm_http *http = &link->http;
     bool basic = link->host->auth == CONFIG_BASIC;
-    bool sealed = http->len > 0 && strncmp(http->answer, "--", 2) == 0 && !basic;
+    bool sealed =
+        http->transfer.body_len > 0 && strncmp(http->transfer.body, "--", 2) == 0 && !basic;
     char why[WINRM_WHY_MAX];
 
     if (http->status == 401 && basic) {
-        link->trying = true;
-        try_ended(link, LOCKOUT_REFUSED);
-        fail_for_password(link, false);
+        link->attempting = true;
+        record_password_attempt_result(link, LOCKOUT_REFUSED);
+        fail_on_refused_password(link, false);
     } else if (http->status == 401) {
         log_in_again(link);
     } else if (
-        (http->status != 200 && http->status != 500) || http->len == 0 ||
-        (!sealed && strcasestr(http->answer, "<html") != NULL)) {
-        fail_for_status(link);
+        (http->status != 200 && http->status != 500) || http->transfer.body_len == 0 ||
+        (!sealed && strcasestr(http->transfer.body, "<html") != NULL)) {
+        fail_on_http_status(link);
     } else if (!sealed && !http->tls) {
         link_fail(
-            link, "it answers unencrypted, which anybody could forge: the answer is refused. "
+            link, "the response was rejected because it is not encrypted and could be forged. "
                   "Remove any proxy in between, or use https");
-    } else if (sealed && !winrm_gss_unseal(&link->gss, http->answer, &http->len, why)) {
+    } else if (
+        sealed &&
+        !winrm_gss_unseal(&link->gss, http->transfer.body, &http->transfer.body_len, why)) {
         link_fail(link, "%s", why);
     } else {
         if (basic && !link->logged_in) {
-            logged_in_by(link, "Basic");
+            mark_logged_in(link, "Basic");
         }
         if (basic && http->status == 500) {
-            blot_basic(link);
+            redact_basic_password(link);
         }
-        tell_answer(link);
+        deliver_response(link);
     }
 }
 
-static void send_message(struct winrm_link *link)
+static void send_wsman_message(struct winrm_link *link)
 {
     bool basic = link->host->auth == CONFIG_BASIC;
     bool kerberos_scheme = link->gss.kerberos && link->kerberos_scheme;
     char password[SECRET_MAX + 1], url[320], type[160], why[WINRM_WHY_MAX], *text, *body = NULL;
-    struct winrm_post post = {.timeout_ms = link->ask.timeout_ms, .same = !basic};
+    struct winrm_post post = {.timeout_ms = link->message.timeout_ms, .same_connection = !basic};
     size_t len;
 
-    if (basic &&
-        (!read_secret(link, password) || (!link->logged_in && !may_try(link, send_message)))) {
+    if (basic && (!read_winrm_password(link, password) ||
+                  (!link->logged_in && !check_lockout_before_login(link, send_wsman_message)))) {
         explicit_bzero(password, sizeof password);
         return;
     }
-    winrm_http_url(&link->http, url, sizeof url);
-    link->ask.to = url;
-    post.body = text = wsman_envelope(&link->ask, &len);
-    link->ask.to = NULL;
+    winrm_http_format_url(&link->http, url, sizeof url);
+    link->message.to = url;
+    post.body = text = wsman_format_envelope(&link->message, &len);
+    link->message.to = NULL;
     post.len = len;
     post.password = basic ? password : NULL;
     if (!link->http.tls) {
         snprintf(
             type, sizeof type,
             "multipart/encrypted;protocol=\"%s\";boundary=\"" WSMAN_BOUNDARY "\"",
-            wsman_sealed_protocol(kerberos_scheme));
+            wsman_encrypted_protocol_name(kerberos_scheme));
         post.content_type = type;
         post.body = body = winrm_gss_seal(&link->gss, kerberos_scheme, text, &post.len, why);
     }
     if (post.body != NULL) {
-        link_post(link, &post, on_message_answered);
+        post_winrm_request(link, &post, on_message_response);
     } else {
         link_fail(link, "%s", why);
     }
     explicit_bzero(password, sizeof password);
-    if (text != NULL) {
-        explicit_bzero(text, len);
-    }
+    explicit_bzero(text, len);
     free(text);
     free(body);
 }
 
-/* ---- What libcurl says ----------------------------------------------------------------------- */
+/* ---- Results from libcurl ---- */
 
-static void say_trouble(struct winrm_link *link, CURLcode code, char *why, size_t size)
+static void format_transfer_error(struct winrm_link *link, CURLcode code, char *why, size_t size)
 {
-    char said[WINRM_WHY_MAX];
+    char error_text[WINRM_WHY_MAX];
 
-    curl_transfer_judge(&link->http.transfer, code, said, sizeof said);
+    curl_transfer_classify_error(&link->http.transfer, code, error_text, sizeof error_text);
     if (code == CURLE_ABORTED_BY_CALLBACK) {
-        snprintf(said, sizeof said, "connection broken before the answer");
+        snprintf(error_text, sizeof error_text, "connection broken before the response");
     } else if (code == CURLE_OPERATION_TIMEDOUT) {
-        snprintf(said, sizeof said, link->http.sent ? "timed out" : "no answer");
+        snprintf(error_text, sizeof error_text, link->http.sent ? "timed out" : "no answer");
     }
-    snprintf(why, size, "port %d: %.160s", winrm_http_port(&link->http), said);
+    snprintf(why, size, "port %d: %.160s", winrm_http_port(&link->http), error_text);
 }
 
-/* HTTP to a port for TLS is cut off, or answered with 400. */
-static void on_link_answered(struct winrm_http *http, CURLcode code)
+/* Handles a finished request. On a TLS port, http fails or gets 400; https is then tried. */
+static void on_winrm_request_done(struct winrm_http *http, CURLcode code)
 {
     struct winrm_link *link = http->arg;
-    bool undecided = link->next == on_greeted && link->host->scheme == CONFIG_EITHER;
-    const char *advice = code == CURLE_PEER_FAILED_VERIFICATION
-                             ? "Correct host=, ca= or fingerprint= of its <winrm>"
-                             : "Is it on, with WinRM running and let through its firewall?";
+    bool undecided = link->next == on_challenge_response && link->host->scheme == CONFIG_EITHER;
+    const char *advice =
+        code == CURLE_PEER_FAILED_VERIFICATION
+            ? "Correct host=, ca= or fingerprint= of the node's <winrm>"
+            : "Check that the server is up, WinRM is running and the firewall allows it";
     char why[WINRM_WHY_MAX] = "";
 
     if (code != CURLE_OK) {
-        say_trouble(link, code, why, sizeof why);
+        format_transfer_error(link, code, why, sizeof why);
     }
     if (undecided && !http->tls && (code != CURLE_OK || http->status == 400)) {
-        snprintf(link->other_way, sizeof link->other_way, "%s", why);
+        snprintf(link->fallback_reason, sizeof link->fallback_reason, "%s", why);
         winrm_http_close(http);
         http->tls = true;
-        link_post(link, &(struct winrm_post){0}, on_greeted);
+        post_winrm_request(link, &(struct winrm_post){0}, on_challenge_response);
     } else if (code == CURLE_OK) {
         link->next(link);
-    } else if (http->same && !http->sent && code == CURLE_ABORTED_BY_CALLBACK) {
+    } else if (http->same_connection && !http->sent && code == CURLE_ABORTED_BY_CALLBACK) {
         log_in_again(link);
     } else if (undecided && link->host->port == 0) {
-        link_fail(link, "%.80s; %s. %s", link->other_way, why, advice);
+        link_fail(link, "%.80s; %s. %s", link->fallback_reason, why, advice);
     } else {
         link_fail(link, "%s. %s", why, advice);
     }
 }
 
-/* ---- For the shell --------------------------------------------------------------------------- */
+/* ---- Public functions ---- */
 
-struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_answered_fn *done, void *arg)
+struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_response_fn *done, void *arg)
 {
     struct winrm_link *link = calloc(1, sizeof *link);
 
     link->host = link->http.host = host;
-    link->http.done = on_link_answered;
+    link->http.done = on_winrm_request_done;
     link->http.arg = link;
-    link->timer = event_new(live_base(host->winrm->live), -1, 0, on_link_timer, link);
+    link->timer = event_new(host->winrm->live->base, -1, 0, on_winrm_connection_timer, link);
     link->done = done;
     link->arg = arg;
     return link;
@@ -593,25 +605,25 @@ struct winrm_link *winrm_link_new(struct winrm_host *host, winrm_answered_fn *do
 
 void winrm_link_free(struct winrm_link *link)
 {
-    log_out(link);
+    reset_winrm_connection(link);
     event_free(link->timer);
     free(link);
 }
 
-void winrm_link_ask(struct winrm_link *link, const struct wsman_ask *ask)
+void winrm_link_send(struct winrm_link *link, const struct wsman_message *message)
 {
-    link->ask = *ask;
-    new_message_id(link->message_id);
-    link->ask.message_id = link->message_id;
+    link->message = *message;
+    generate_message_id(link->message_id);
+    link->message.message_id = link->message_id;
     link->logins = 0;
     if (link->logged_in) {
-        send_message(link);
+        send_wsman_message(link);
     } else {
-        greet(link);
+        begin_authentication(link);
     }
 }
 
-bool winrm_link_sleeps(const struct winrm_link *link)
+bool winrm_link_has_pending_timer(const struct winrm_link *link)
 {
     return event_pending(link->timer, EV_TIMEOUT, NULL) != 0;
 }
@@ -619,11 +631,11 @@ bool winrm_link_sleeps(const struct winrm_link *link)
 void winrm_link_cancel(struct winrm_link *link)
 {
     if (link->next != NULL) {
-        log_out(link);
+        reset_winrm_connection(link);
     }
 }
 
-const char *winrm_link_login(const struct winrm_link *link)
+const char *winrm_link_get_auth_description(const struct winrm_link *link)
 {
     return link->login;
 }

@@ -1,5 +1,5 @@
-/* A shell and its one program: Create, Command, then Send and Receive in turns, Signal and Delete.
- */
+/* Runs one program in a WinRM shell: Create, Command, alternating Send and Receive, Signal,
+ * Delete. */
 #include "live/request.h"
 #include "live/windows/winrm_internal.h"
 
@@ -8,28 +8,28 @@
 #include <string.h>
 #include <utlist.h>
 
-#define OPERATION_MS 20000 /* the host answers by then, if only that there is no output yet */
-#define TIDY_MS      5000  /* the same for Signal and Delete */
+#define OPERATION_MS 20000 /* OperationTimeout: the host responds by then, even without output */
+#define CLEANUP_MS   5000  /* OperationTimeout for Signal and Delete */
 
 struct winrm_shell {
     struct winrm_host *host;
     struct winrm_link *link;
-    struct channel *channel; /* gone when the shell is closed */
+    struct channel *channel; /* invalid once the shell is closed */
     char *line;
-    char id[WSMAN_ID_MAX], command[WSMAN_ID_MAX]; /* "": there is none */
+    char id[WSMAN_ID_MAX], command[WSMAN_ID_MAX]; /* shell and command IDs; "" if none yet */
     char *input;
     size_t input_len, sent;
-    enum wsman_action action; /* of the last message */
-    bool busy;                /* that has no answer yet */
-    bool has_spoken, ended;
+    enum wsman_action action; /* action of the last message */
+    bool busy;                /* the last message is still unanswered */
+    bool has_received, ended;
     bool closed, abandoned;
-    struct event *lost; /* of a closed one: when the host has forgotten it */
+    struct event *expiry_timer; /* fires when the host has expired the closed shell */
     struct winrm_shell *prev, *next;
 };
 
-static void shell_advance(struct winrm_shell *shell);
+static void send_next_message(struct winrm_shell *shell);
 
-static void drop_input(struct winrm_shell *shell)
+static void discard_pending_stdin(struct winrm_shell *shell)
 {
     if (shell->input != NULL) {
         explicit_bzero(shell->input, shell->input_len);
@@ -43,37 +43,36 @@ static void shell_free(struct winrm_shell *shell)
 {
     DL_DELETE(shell->host->shells, shell);
     winrm_link_free(shell->link);
-    event_free(shell->lost);
-    drop_input(shell);
+    event_free(shell->expiry_timer);
+    discard_pending_stdin(shell);
     free(shell->line);
     free(shell);
 }
 
-static void shell_ask(struct winrm_shell *shell, enum wsman_action action)
+static void send_shell_message(struct winrm_shell *shell, enum wsman_action action)
 {
     size_t left = shell->input_len - shell->sent;
-    struct wsman_ask ask = {
+    struct wsman_message message = {
         .action = action,
-        .timeout_ms = shell->closed ? TIDY_MS : OPERATION_MS,
+        .timeout_ms = shell->closed ? CLEANUP_MS : OPERATION_MS,
         .shell = action != WSMAN_CREATE ? shell->id : NULL,
         .command = shell->command,
-        .idle_ms = WINRM_LOST_MS,
+        .idle_ms = WINRM_SHELL_IDLE_MS,
         .line = shell->line,
     };
 
     if (action == WSMAN_SEND) {
-        ask.input = shell->input + shell->sent;
-        ask.input_len = left < WSMAN_INPUT_MAX ? left : WSMAN_INPUT_MAX;
-        shell->sent += ask.input_len;
+        message.input = shell->input + shell->sent;
+        message.input_len = left < WSMAN_INPUT_MAX ? left : WSMAN_INPUT_MAX;
+        shell->sent += message.input_len;
     }
     shell->action = action;
     shell->busy = true;
-    winrm_link_ask(shell->link, &ask);
+    winrm_link_send(shell->link, &message);
 }
 
-/* ---- The end --------------------------------------------------------------------------------- */
-
-static void shell_end(struct winrm_shell *shell, int code, const char *why, bool unread)
+static void report_winrm_program_end(
+    struct winrm_shell *shell, int code, const char *why, bool unread)
 {
     char text[2 * WINRM_WHY_MAX];
 
@@ -82,92 +81,93 @@ static void shell_end(struct winrm_shell *shell, int code, const char *why, bool
     shell->channel->on_end(shell->channel, code, why != NULL ? text : NULL, unread);
 }
 
-static bool wants_to_ask(const struct winrm_shell *shell)
+static bool is_ready_to_send(const struct winrm_shell *shell)
 {
     return !shell->closed && !shell->ended && !shell->busy && shell->channel->expects_data;
 }
 
-static void shell_forget(struct winrm_shell *shell)
+static void free_shell_and_resume_others(struct winrm_shell *shell)
 {
     struct winrm_host *host = shell->host;
 
     shell_free(shell);
     DL_FOREACH(host->shells, shell)
     {
-        if (wants_to_ask(shell)) {
-            shell_advance(shell);
+        if (is_ready_to_send(shell)) {
+            send_next_message(shell);
         }
     }
 }
 
-static void on_shell_lost(evutil_socket_t fd, short what, void *arg)
+static void on_shell_expired(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    shell_forget(arg);
+    free_shell_and_resume_others(arg);
 }
 
-/* Those that waited for a shell to be deleted fail for the same reason. */
-static void fail_waiting(struct winrm_host *host, const char *why)
+/* Fails the WinRM shells that waited for the deletion of an earlier shell, with that error. */
+static void fail_waiting_shells(struct winrm_host *host, const char *why)
 {
     struct winrm_shell *shell;
 
     DL_FOREACH(host->shells, shell)
     {
-        if (wants_to_ask(shell)) {
-            shell_end(shell, -1, why, false);
+        if (is_ready_to_send(shell)) {
+            report_winrm_program_end(shell, -1, why, false);
         }
     }
 }
 
-/* A shell that can't be deleted now is tried again when the host is asked the next time. */
-static void on_tidied(struct winrm_shell *shell, const struct wsman_answer *answer, const char *why)
+/* Continues deleting a closed shell. A failure is retried with the next request to the host. */
+static void on_cleanup_response(
+    struct winrm_shell *shell, const struct wsman_response *answer, const char *why)
 {
     if (answer == NULL && shell->id[0] != '\0') {
         if (shell->abandoned) {
-            fail_waiting(shell->host, why);
+            fail_waiting_shells(shell->host, why);
         }
     } else if (shell->action == WSMAN_DELETE || shell->id[0] == '\0') {
-        shell_forget(shell);
+        free_shell_and_resume_others(shell);
     } else {
-        shell_ask(shell, WSMAN_DELETE);
+        send_shell_message(shell, WSMAN_DELETE);
     }
 }
 
-static void shell_tidy(struct winrm_shell *shell)
+static void send_shell_terminate_or_delete(struct winrm_shell *shell)
 {
     bool signals = shell->command[0] != '\0' && shell->action < WSMAN_SIGNAL;
 
-    shell_ask(shell, signals ? WSMAN_SIGNAL : WSMAN_DELETE);
+    send_shell_message(shell, signals ? WSMAN_SIGNAL : WSMAN_DELETE);
 }
 
-/* A shell that is being made is waited for: nobody knows its id before. */
+/* If a Create is pending, deletion waits for the response, which contains the shell's ID. */
 void winrm_shell_close(struct channel *channel, bool abandoned)
 {
     struct winrm_shell *shell = channel->handle;
 
     shell->closed = true;
     shell->abandoned = abandoned;
-    event_add(shell->lost, &(struct timeval){WINRM_LOST_MS / 1000, 0});
+    event_add(shell->expiry_timer, &(struct timeval){WINRM_SHELL_IDLE_MS / 1000, 0});
     if (shell->id[0] != '\0') {
         winrm_link_cancel(shell->link);
-        shell_tidy(shell);
+        send_shell_terminate_or_delete(shell);
     } else if (!shell->busy) {
         shell_free(shell);
     }
 }
 
-void winrm_shells_delete(struct winrm_host *host)
+void winrm_delete_closed_remote_shells(struct winrm_host *host)
 {
     struct winrm_shell *shell;
 
     DL_FOREACH(host->shells, shell)
     {
-        bool stuck = host->winrm->ending && winrm_link_sleeps(shell->link);
+        bool stuck = host->winrm->ending && winrm_link_has_pending_timer(shell->link);
 
         if (shell->closed && shell->id[0] != '\0' && (!shell->busy || stuck)) {
             winrm_link_cancel(shell->link);
-            shell_tidy(shell);
+            send_shell_terminate_or_delete(shell);
         }
     }
 }
@@ -179,10 +179,8 @@ void winrm_shells_free(struct winrm_host *host)
     }
 }
 
-/* ---- At work --------------------------------------------------------------------------------- */
-
-/* A virtual machine that was suspended in the middle of a start goes on with it when nobody reckons
- * with that any more. */
+/* Returns true if the host has an abandoned shell, which must be deleted first: a virtual machine
+ * that was suspended during a start would otherwise continue that start unexpectedly. */
 static bool has_abandoned_shell(const struct winrm_host *host)
 {
     const struct winrm_shell *shell;
@@ -191,7 +189,7 @@ static bool has_abandoned_shell(const struct winrm_host *host)
     return shell != NULL;
 }
 
-static void shell_advance(struct winrm_shell *shell)
+static void send_next_message(struct winrm_shell *shell)
 {
     bool has_input = shell->sent < shell->input_len;
 
@@ -199,40 +197,40 @@ static void shell_advance(struct winrm_shell *shell)
         return;
     }
     if (has_input && has_abandoned_shell(shell->host)) {
-        winrm_shells_delete(shell->host);
+        winrm_delete_closed_remote_shells(shell->host);
     } else if (shell->id[0] == '\0') {
-        shell_ask(shell, WSMAN_CREATE);
+        send_shell_message(shell, WSMAN_CREATE);
     } else if (shell->command[0] == '\0') {
-        shell_ask(shell, WSMAN_COMMAND);
+        send_shell_message(shell, WSMAN_COMMAND);
     } else if (has_input) {
-        shell_ask(shell, WSMAN_SEND);
+        send_shell_message(shell, WSMAN_SEND);
     } else {
-        drop_input(shell);
-        shell_ask(shell, WSMAN_RECEIVE);
+        discard_pending_stdin(shell);
+        send_shell_message(shell, WSMAN_RECEIVE);
     }
 }
 
-static void on_fault(struct winrm_shell *shell, const struct wsman_answer *answer)
+static void handle_shell_fault(struct winrm_shell *shell, const struct wsman_response *answer)
 {
     bool gone = answer->fault == WSMAN_FAULT_GONE;
     char why[WINRM_WHY_MAX];
 
-    if (gone && shell->action == WSMAN_SEND && !shell->has_spoken) {
-        drop_input(shell); /* It could not start, and its errors say why. */
-        shell_advance(shell);
+    if (gone && shell->action == WSMAN_SEND && !shell->has_received) {
+        discard_pending_stdin(shell); /* The program failed to start; its stderr has the reason. */
+        send_next_message(shell);
         return;
     }
     snprintf(
         why, sizeof why, "%.240s%s", answer->why,
         gone ? ". Was the server, or WinRM, restarted? See its event log" : "");
-    shell_end(shell, -1, why, gone && shell->action == WSMAN_SEND);
+    report_winrm_program_end(shell, -1, why, gone && shell->action == WSMAN_SEND);
 }
 
-static void on_received(struct winrm_shell *shell, const struct wsman_answer *answer)
+static void handle_shell_output(struct winrm_shell *shell, const struct wsman_response *answer)
 {
     struct channel *channel = shell->channel;
 
-    shell->has_spoken = true;
+    shell->has_received = true;
     if (answer->out.len > 0) {
         channel->on_data(channel, 0, answer->out.text, answer->out.len);
     }
@@ -240,33 +238,34 @@ static void on_received(struct winrm_shell *shell, const struct wsman_answer *an
         channel->on_data(channel, 1, answer->err.text, answer->err.len);
     }
     if (answer->done) {
-        shell_end(shell, answer->has_exit ? (int)answer->exit_code : -1, NULL, false);
+        report_winrm_program_end(
+            shell, answer->has_exit ? (int)answer->exit_code : -1, NULL, false);
     } else {
-        shell_advance(shell);
+        send_next_message(shell);
     }
 }
 
-static void on_shell_answered(void *arg, const struct wsman_answer *answer, const char *why)
+static void on_shell_response(void *arg, const struct wsman_response *answer, const char *why)
 {
     struct winrm_shell *shell = arg;
-    bool good = answer != NULL && !answer->faulty;
+    bool ok = answer != NULL && !answer->faulty;
 
     shell->busy = false;
-    if (good && shell->action == WSMAN_CREATE) {
+    if (ok && shell->action == WSMAN_CREATE) {
         snprintf(shell->id, sizeof shell->id, "%s", answer->shell);
-    } else if (good && shell->action == WSMAN_COMMAND) {
+    } else if (ok && shell->action == WSMAN_COMMAND) {
         snprintf(shell->command, sizeof shell->command, "%s", answer->command);
     }
     if (shell->closed) {
-        on_tidied(shell, answer, why);
+        on_cleanup_response(shell, answer, why);
     } else if (answer == NULL) {
-        shell_end(shell, -1, why, false);
-    } else if (shell->action == WSMAN_RECEIVE && (good || answer->fault == WSMAN_FAULT_AGAIN)) {
-        on_received(shell, answer);
-    } else if (!good) {
-        on_fault(shell, answer);
+        report_winrm_program_end(shell, -1, why, false);
+    } else if (shell->action == WSMAN_RECEIVE && (ok || answer->fault == WSMAN_FAULT_AGAIN)) {
+        handle_shell_output(shell, answer);
+    } else if (!ok) {
+        handle_shell_fault(shell, answer);
     } else {
-        shell_advance(shell);
+        send_next_message(shell);
     }
 }
 
@@ -278,12 +277,12 @@ bool winrm_shell_open(
 
     (void)why;
     (void)size;
-    shell->host = winrm_host_of(winrm, node);
-    shell->link = winrm_link_new(shell->host, on_shell_answered, shell);
-    shell->lost = event_new(live_base(winrm->live), -1, 0, on_shell_lost, shell);
+    shell->host = winrm_find_or_create_host(winrm, node);
+    shell->link = winrm_link_new(shell->host, on_shell_response, shell);
+    shell->expiry_timer = event_new(winrm->live->base, -1, 0, on_shell_expired, shell);
     shell->channel = channel;
     shell->line = strdup(channel->command);
-    channel->login = winrm_link_login(shell->link);
+    channel->login = winrm_link_get_auth_description(shell->link);
     DL_APPEND(shell->host->shells, shell);
     return true;
 }
@@ -294,7 +293,7 @@ bool winrm_shell_write(struct channel *channel, const char *data, size_t len)
 
     shell->input = memcpy(malloc(len), data, len);
     shell->input_len = len;
-    winrm_shells_delete(shell->host);
-    shell_advance(shell);
+    winrm_delete_closed_remote_shells(shell->host);
+    send_next_message(shell);
     return true;
 }

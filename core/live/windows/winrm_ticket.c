@@ -1,7 +1,7 @@
-/* Kerberos tickets. libkrb5 waits for the KDC, so a thread gets each one, and puts it alone into a
- * cache in memory: with no ticket-granting ticket beside it, GSSAPI can't ask the KDC from the
- * loop. One that grows old is renewed beside it, and stays if that fails: a KDC that is down takes
- * nothing away. Names are taken as the configuration has them, without a look into the DNS. */
+/* Fetches and caches Kerberos tickets. libkrb5 blocks on the KDC, so a thread fetches each service
+ * ticket into a memory cache without a ticket-granting ticket; GSSAPI then can't contact the KDC
+ * from the event loop. An old ticket is renewed in the background, and kept if the KDC is down.
+ * Host names come from the configuration, without DNS lookups. */
 #include "live/request.h"
 #include "live/resolve.h"
 #include "live/secret.h"
@@ -13,7 +13,6 @@
 #include <ctype.h>
 #include <krb5.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,21 +21,21 @@
 #include <time.h>
 #include <utlist.h>
 
-#ifndef TICKET_FRESH_MS         /* a test has tickets grow old at once */
-#define TICKET_FRESH_MS 1800000 /* until it is renewed */
+#ifndef TICKET_FRESH_MS         /* a test overrides this to force renewals */
+#define TICKET_FRESH_MS 1800000 /* age at which a ticket is renewed */
 #endif
-#define TICKET_AGAIN_MS    5000 /* from a failure to the next try */
-#define TICKET_PATIENCE_MS 2000 /* for the KDC, if NTLM could take its place */
-#define TICKET_NAMES       3
+#define TICKET_RETRY_MS 5000 /* delay before retrying a failed fetch */
+#define TICKET_WAIT_MS  2000 /* wait for the KDC before falling back to NTLM */
+#define TICKET_NAMES    3
 
-/* One try. The thread and the loop each have a share of it, and the last one frees it. */
+/* One attempt to fetch a ticket, reference-counted by the thread and the event loop. */
 struct fetch {
-    atomic_int shares;
+    atomic_int references;
     char *user, *keytab, *name[TICKET_NAMES];
     char password[SECRET_MAX + 1];
-    struct lockout_try try;
+    struct lockout_attempt attempt;
     int64_t began_us;
-    /* The loop reads these once the thread has let go. */
+    /* Results of the ticket fetch; the event loop reads them after the thread has finished. */
     krb5_context context;
     krb5_ccache cache;
     char *cache_name, *service;
@@ -47,14 +46,14 @@ struct fetch {
 };
 
 struct winrm_ticket {
-    char *key; /* account and host */
-    struct fetch *good, *coming, *failed;
+    char *key; /* identifies the account and the host */
+    struct fetch *valid, *pending, *failed;
     struct winrm_ticket *next;
 };
 
-static void fetch_release(struct fetch *fetch)
+static void unref_ticket_fetch(struct fetch *fetch)
 {
-    if (fetch == NULL || atomic_fetch_sub(&fetch->shares, 1) > 1) {
+    if (fetch == NULL || atomic_fetch_sub(&fetch->references, 1) > 1) {
         return;
     }
     if (fetch->cache != NULL) {
@@ -72,29 +71,29 @@ static void fetch_release(struct fetch *fetch)
     free(fetch);
 }
 
-/* ---- In words -------------------------------------------------------------------------------- */
-
 static const struct advice {
     krb5_error_code error;
-    bool refuses; /* the account itself: NTLM would be refused, too */
-    const char *words;
+    bool refuses; /* the account itself is refused, so NTLM would fail too */
+    const char *message;
 } advice[] = {
-    {KRB5KDC_ERR_PREAUTH_FAILED, true, "wrong password, or an old keytab: correct it"},
-    {KRB5KRB_AP_ERR_BAD_INTEGRITY, true, "wrong password, or an old keytab: correct it"},
+    {KRB5KDC_ERR_PREAUTH_FAILED, true,
+     "wrong password, or an outdated keytab: correct the <secret> or recreate the keytab"},
+    {KRB5KRB_AP_ERR_BAD_INTEGRITY, true,
+     "wrong password, or an outdated keytab: correct the <secret> or recreate the keytab"},
     {KRB5KDC_ERR_CLIENT_REVOKED, true, "the account is disabled or locked: Unlock-ADAccount"},
-    {KRB5KDC_ERR_KEY_EXP, true, "its password has expired: set a new one"},
-    {KRB5KRB_AP_ERR_SKEW, false, "the clocks here and on the KDC differ: synchronize both"},
+    {KRB5KDC_ERR_KEY_EXP, true, "the account's password has expired: set a new one"},
+    {KRB5KRB_AP_ERR_SKEW, false, "the clocks of this machine and the KDC differ: synchronize both"},
     {KRB5KDC_ERR_C_PRINCIPAL_UNKNOWN, false, "the domain has no such account: check user="},
     {KRB5KDC_ERR_S_PRINCIPAL_UNKNOWN, false,
      "the domain has no such host: put its full name into host="},
-    {KRB5_KT_NOTFOUND, false, "the keytab has no key of this account: make it anew"},
-    {KRB5_KDC_UNREACH, false, "no KDC answers: check krb5.conf, and port 88 there"},
+    {KRB5_KT_NOTFOUND, false, "the keytab has no key for this account: recreate the keytab"},
+    {KRB5_KDC_UNREACH, false, "no KDC answers: check krb5.conf, and port 88 on the KDC"},
     {KRB5_REALM_UNKNOWN, false, "no KDC is known: name one in krb5.conf"},
     {KRB5_REALM_CANT_RESOLVE, false, "no KDC is known: name one in krb5.conf"},
     {KRB5_CONFIG_NODEFREALM, false, "no realm is known: write user=\"name@REALM\""},
 };
 
-static const struct advice *advice_on(krb5_error_code error)
+static const struct advice *find_kerberos_advice(krb5_error_code error)
 {
     for (size_t i = 0; i < sizeof advice / sizeof advice[0]; i++) {
         if (advice[i].error == error) {
@@ -104,21 +103,22 @@ static const struct advice *advice_on(krb5_error_code error)
     return NULL;
 }
 
-static bool is_refused(const struct fetch *fetch)
+static bool did_kdc_refuse_account(const struct fetch *fetch)
 {
-    return advice_on(fetch->error) != NULL && advice_on(fetch->error)->refuses;
+    return find_kerberos_advice(fetch->error) != NULL &&
+           find_kerberos_advice(fetch->error)->refuses;
 }
 
-static void say_why_none(struct fetch *fetch, const char *words)
+static void set_fetch_error(struct fetch *fetch, const char *message)
 {
     snprintf(
-        fetch->why, sizeof fetch->why, "no Kerberos ticket of %.64s: %.200s", fetch->user, words);
+        fetch->why, sizeof fetch->why, "no Kerberos ticket for %.64s: %.200s", fetch->user,
+        message);
 }
 
-/* ---- The thread ------------------------------------------------------------------------------ */
-
-/* Not by krb5_get_init_creds_password, which tries a wrong password a second time. */
-static krb5_error_code log_in(struct fetch *fetch, krb5_principal client, krb5_ccache cache)
+/* Gets a TGT without krb5_get_init_creds_password, which would try a wrong password twice. */
+static krb5_error_code get_initial_ticket(
+    struct fetch *fetch, krb5_principal client, krb5_ccache cache)
 {
     krb5_context context = fetch->context;
     krb5_init_creds_context login = NULL;
@@ -144,7 +144,7 @@ static krb5_error_code log_in(struct fetch *fetch, krb5_principal client, krb5_c
     return error;
 }
 
-static krb5_error_code get_service(
+static krb5_error_code get_service_ticket(
     struct fetch *fetch, krb5_principal client, krb5_ccache from, const char *name)
 {
     krb5_context context = fetch->context;
@@ -153,14 +153,14 @@ static krb5_error_code get_service(
 
     free(fetch->service);
     fetch->service =
-        text_format("HTTP/%s@%.*s", name, (int)client->realm.length, client->realm.data);
+        text_format_alloc("HTTP/%s@%.*s", name, (int)client->realm.length, client->realm.data);
     error = krb5_parse_name(context, fetch->service, &wanted.server);
     error = error != 0 ? error : krb5_get_credentials(context, 0, from, &wanted, &got);
     error = error != 0 ? error : krb5_cc_new_unique(context, "MEMORY", NULL, &fetch->cache);
     error = error != 0 ? error : krb5_cc_initialize(context, fetch->cache, client);
     error = error != 0 ? error : krb5_cc_store_cred(context, fetch->cache, got);
     if (error == 0) {
-        fetch->cache_name = text_format("MEMORY:%s", krb5_cc_get_name(context, fetch->cache));
+        fetch->cache_name = text_format_alloc("MEMORY:%s", krb5_cc_get_name(context, fetch->cache));
         fetch->ends = (time_t)(uint32_t)got->times.endtime;
     }
     krb5_free_creds(context, got);
@@ -168,7 +168,7 @@ static krb5_error_code get_service(
     return error;
 }
 
-static void *fetch_run(void *arg)
+static void *run_fetch_thread(void *arg)
 {
     struct fetch *fetch = arg;
     krb5_principal client = NULL;
@@ -178,34 +178,34 @@ static void *fetch_run(void *arg)
 
     error = error != 0 ? error : krb5_parse_name(context, fetch->user, &client);
     error = error != 0 ? error : krb5_cc_new_unique(context, "MEMORY", NULL, &account);
-    error = error != 0 ? error : log_in(fetch, client, account);
+    error = error != 0 ? error : get_initial_ticket(fetch, client, account);
     explicit_bzero(fetch->password, sizeof fetch->password);
     fetch->logged_in = error == 0;
     for (int i = 0; fetch->logged_in && i < TICKET_NAMES && fetch->name[i] != NULL; i++) {
-        error = get_service(fetch, client, account, fetch->name[i]);
+        error = get_service_ticket(fetch, client, account, fetch->name[i]);
         if (error != KRB5KDC_ERR_S_PRINCIPAL_UNKNOWN) {
             break;
         }
     }
     fetch->error = error;
     if (error != 0) {
-        const char *said = krb5_get_error_message(context, error);
+        const char *result = krb5_get_error_message(context, error);
 
-        say_why_none(fetch, advice_on(error) != NULL ? advice_on(error)->words : said);
-        krb5_free_error_message(context, said);
+        set_fetch_error(
+            fetch,
+            find_kerberos_advice(error) != NULL ? find_kerberos_advice(error)->message : result);
+        krb5_free_error_message(context, result);
     }
     if (account != NULL) {
         krb5_cc_destroy(context, account);
     }
     krb5_free_principal(context, client);
-    fetch_release(fetch);
+    unref_ticket_fetch(fetch);
     return NULL;
 }
 
-/* ---- A try ----------------------------------------------------------------------------------- */
-
-/* A domain knows its members by their short and their full names, and seldom by an address. */
-static void name_account_and_host(struct fetch *fetch, const struct winrm_host *host)
+/* Sets the principal and host names. A domain knows hosts by name or FQDN, seldom by address. */
+static void set_principal_names(struct fetch *fetch, const struct winrm_host *host)
 {
     struct sockaddr_storage address;
     socklen_t len;
@@ -217,9 +217,9 @@ static void name_account_and_host(struct fetch *fetch, const struct winrm_host *
     for (char *at = realm; at != NULL && *at != '\0'; at++) {
         *at = (char)toupper((unsigned char)*at);
     }
-    if (host->alias == NULL && resolve_literal(host->address, 0, &address, &len)) {
+    if (host->alias == NULL && resolve_parse_ip_literal(host->address, 0, &address, &len)) {
         if (realm != NULL && strchr(host->name, '.') == NULL) {
-            fetch->name[n++] = text_format("%s.%s", host->name, realm + 1);
+            fetch->name[n++] = text_format_alloc("%s.%s", host->name, realm + 1);
         }
         fetch->name[n++] = strdup(host->name);
     }
@@ -231,109 +231,105 @@ static void name_account_and_host(struct fetch *fetch, const struct winrm_host *
     }
 }
 
-/* The time of a keytab stands for its password, so that a new one is tried at once. */
-static bool read_password(struct fetch *fetch, const struct winrm_host *host)
+/* Reads the password. For a keytab the mtime is used, so that a new keytab is tried at once. */
+static bool read_password_or_keytab_mtime(struct fetch *fetch, const struct winrm_host *host)
 {
     struct stat info = {0};
 
     if (host->keytab == NULL) {
         return secret_read(
-            live_config(host->winrm->live), host->secret, fetch->password, fetch->why,
+            host->winrm->live->config, host->secret, fetch->password, fetch->why,
             sizeof fetch->why);
     }
-    fetch->keytab = text_format("FILE:%s", host->keytab);
+    fetch->keytab = text_format_alloc("FILE:%s", host->keytab);
     stat(host->keytab, &info);
     snprintf(fetch->password, sizeof fetch->password, "%lld", (long long)info.st_mtime);
     return true;
 }
 
-static bool start_thread(struct fetch *fetch)
+static bool start_fetch_thread(struct fetch *fetch)
 {
-    sigset_t all, before;
     pthread_t thread;
     int failed;
 
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    atomic_store(&fetch->shares, 2);
-    failed = pthread_create(&thread, NULL, fetch_run, fetch);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    atomic_store(&fetch->references, 2);
+    failed = util_start_thread(&thread, 0, run_fetch_thread, fetch);
     if (failed != 0) {
-        atomic_store(&fetch->shares, 1);
-        say_why_none(fetch, strerror(failed));
+        atomic_store(&fetch->references, 1);
+        set_fetch_error(fetch, strerror(failed));
         return false;
     }
     pthread_detach(thread);
     return true;
 }
 
-static void keep_fetch(struct fetch **place, struct fetch *fetch)
+static void replace_and_unref_ticket_fetch(struct fetch **place, struct fetch *fetch)
 {
-    fetch_release(*place);
+    unref_ticket_fetch(*place);
     *place = fetch;
 }
 
-/* A refusal holds until another try may be made; a new password may be tried at once. */
-static void fetch_begin(struct winrm_ticket *ticket, const struct winrm_host *host)
+/* Starts fetching a Kerberos ticket. A refused password is not retried until the lockout ends or
+ * the password changes. */
+static void start_ticket_fetch(struct winrm_ticket *ticket, const struct winrm_host *host)
 {
     struct live *live = host->winrm->live;
     struct fetch *fetch = calloc(1, sizeof *fetch), *failed = ticket->failed;
     enum lockout_verdict verdict;
 
-    atomic_init(&fetch->shares, 1);
+    atomic_init(&fetch->references, 1);
     fetch->began_us = live_now_us();
-    name_account_and_host(fetch, host);
-    if (!read_password(fetch, host)) {
-        keep_fetch(&ticket->failed, fetch);
+    set_principal_names(fetch, host);
+    if (!read_password_or_keytab_mtime(fetch, host)) {
+        replace_and_unref_ticket_fetch(&ticket->failed, fetch);
         return;
     }
-    fetch->try =
-        lockout_try(LOCKOUT_LOGIN, host->user, fetch->password, host->name, live_wall_ms(live));
-    if (failed != NULL && failed->try.account == fetch->try.account &&
-        fetch->began_us - failed->began_us < TICKET_AGAIN_MS * INT64_C(1000)) {
-        fetch_release(fetch);
+    fetch->attempt = lockout_make_attempt_record(
+        LOCKOUT_LOGIN, host->user, fetch->password, host->name, live_wall_ms());
+    if (failed != NULL && failed->attempt.account == fetch->attempt.account &&
+        fetch->began_us - failed->began_us < TICKET_RETRY_MS * INT64_C(1000)) {
+        unref_ticket_fetch(fetch);
         return;
     }
-    verdict = lockout_begin(live_lockout(live), &fetch->try);
-    if (verdict == LOCKOUT_GO && start_thread(fetch)) {
-        ticket->coming = fetch;
+    verdict = lockout_check_and_record_attempt(live->lockout, &fetch->attempt);
+    if (verdict == LOCKOUT_GO && start_fetch_thread(fetch)) {
+        ticket->pending = fetch;
     } else if (verdict == LOCKOUT_GO) {
-        keep_fetch(&ticket->failed, fetch);
+        lockout_record_login_result(live->lockout, &fetch->attempt, LOCKOUT_UNANSWERED);
+        replace_and_unref_ticket_fetch(&ticket->failed, fetch);
     } else if (verdict == LOCKOUT_WAIT) {
-        keep_fetch(&ticket->failed, NULL);
-        fetch_release(fetch);
-    } else if (failed != NULL && is_refused(failed)) {
-        fetch_release(fetch);
+        replace_and_unref_ticket_fetch(&ticket->failed, NULL);
+        unref_ticket_fetch(fetch);
+    } else if (failed != NULL && did_kdc_refuse_account(failed)) {
+        unref_ticket_fetch(fetch);
     } else {
         fetch->error = advice[0].error;
-        say_why_none(fetch, advice[0].words);
-        keep_fetch(&ticket->failed, fetch);
+        set_fetch_error(fetch, advice[0].message);
+        replace_and_unref_ticket_fetch(&ticket->failed, fetch);
     }
 }
 
-static void fetch_collect(struct winrm_ticket *ticket, struct live *live)
+static void collect_finished_fetch(struct winrm_ticket *ticket, struct live *live)
 {
-    struct fetch *fetch = ticket->coming;
+    struct fetch *fetch = ticket->pending;
 
-    if (fetch == NULL || atomic_load(&fetch->shares) > 1) {
+    if (fetch == NULL || atomic_load(&fetch->references) > 1) {
         return;
     }
-    ticket->coming = NULL;
-    lockout_end(
-        live_lockout(live), &fetch->try,
-        fetch->logged_in    ? LOCKOUT_ACCEPTED
-        : is_refused(fetch) ? LOCKOUT_REFUSED
-                            : LOCKOUT_UNANSWERED);
-    keep_fetch(&ticket->failed, NULL);
-    keep_fetch(fetch->error == 0 ? &ticket->good : &ticket->failed, fetch);
+    ticket->pending = NULL;
+    lockout_record_login_result(
+        live->lockout, &fetch->attempt,
+        fetch->logged_in                ? LOCKOUT_ACCEPTED
+        : did_kdc_refuse_account(fetch) ? LOCKOUT_REFUSED
+                                        : LOCKOUT_UNANSWERED);
+    replace_and_unref_ticket_fetch(&ticket->failed, NULL);
+    replace_and_unref_ticket_fetch(fetch->error == 0 ? &ticket->valid : &ticket->failed, fetch);
 }
 
-/* ---- For a login ----------------------------------------------------------------------------- */
-
-/* A new configuration does not make a ticket worse, so they are not kept with the hosts. */
-static struct winrm_ticket *ticket_of(const struct winrm_host *host)
+/* Returns the host's cache entry. Tickets are not stored in the host, so they survive a reload. */
+static struct winrm_ticket *find_or_add_cached_ticket(const struct winrm_host *host)
 {
-    char *key = text_format(
+    char *key = text_format_alloc(
         "%s %s %s %s", host->user, host->name, host->address,
         host->alias != NULL ? host->alias : "");
     struct winrm_ticket *ticket;
@@ -351,51 +347,54 @@ static struct winrm_ticket *ticket_of(const struct winrm_host *host)
     return ticket;
 }
 
-static int64_t age_ms(const struct fetch *fetch)
+static int64_t get_fetch_age_ms(const struct fetch *fetch)
 {
     return (live_now_us() - fetch->began_us) / 1000;
 }
 
-struct winrm_ticket_said winrm_ticket_for(struct winrm_host *host)
+struct winrm_ticket_result winrm_ticket_get(struct winrm_host *host)
 {
-    struct winrm_ticket *ticket = ticket_of(host);
-    struct winrm_ticket_said said = {.state = WINRM_TICKET_COMING};
-    bool fetched = ticket->coming != NULL;
+    struct winrm_ticket *ticket = find_or_add_cached_ticket(host);
+    struct winrm_ticket_result result = {.state = WINRM_TICKET_PENDING};
+    bool fetched = ticket->pending != NULL;
 
-    fetch_collect(ticket, host->winrm->live);
-    if (ticket->good != NULL && !fetched && ticket->good->ends <= time(NULL)) {
-        keep_fetch(&ticket->good, NULL);
+    collect_finished_fetch(ticket, host->winrm->live);
+    if (ticket->valid != NULL && !fetched && ticket->valid->ends <= time(NULL)) {
+        replace_and_unref_ticket_fetch(&ticket->valid, NULL);
     }
     if (!fetched && !host->winrm->ending &&
-        (ticket->good == NULL || age_ms(ticket->good) >= TICKET_FRESH_MS)) {
-        fetch_begin(ticket, host);
+        (ticket->valid == NULL || get_fetch_age_ms(ticket->valid) >= TICKET_FRESH_MS)) {
+        start_ticket_fetch(ticket, host);
     }
-    if (ticket->good != NULL) {
-        said = (struct winrm_ticket_said){
-            WINRM_TICKET_READY, ticket->good->cache_name, ticket->good->service, NULL, true, false};
-    } else if (ticket->coming == NULL && ticket->failed != NULL) {
-        said.state = is_refused(ticket->failed) ? WINRM_TICKET_REFUSED : WINRM_TICKET_NONE;
-        said.why = ticket->failed->why;
-        said.remembered = !fetched;
-        said.password_is_right = ticket->failed->logged_in;
+    if (ticket->valid != NULL) {
+        result.state = WINRM_TICKET_READY;
+        result.cache = ticket->valid->cache_name;
+        result.service = ticket->valid->service;
+        result.password_is_right = true;
+    } else if (ticket->pending == NULL && ticket->failed != NULL) {
+        result.state =
+            did_kdc_refuse_account(ticket->failed) ? WINRM_TICKET_REFUSED : WINRM_TICKET_NONE;
+        result.why = ticket->failed->why;
+        result.remembered = !fetched;
+        result.password_is_right = ticket->failed->logged_in;
     } else if (
-        ticket->coming != NULL && host->keytab == NULL &&
-        age_ms(ticket->coming) >= TICKET_PATIENCE_MS) {
-        said.state = WINRM_TICKET_NONE;
-        said.why = "no Kerberos ticket: the KDC does not answer";
+        ticket->pending != NULL && host->keytab == NULL &&
+        get_fetch_age_ms(ticket->pending) >= TICKET_WAIT_MS) {
+        result.state = WINRM_TICKET_NONE;
+        result.why = "no Kerberos ticket: the KDC does not answer";
     }
-    return said;
+    return result;
 }
 
-bool winrm_ticket_drop(struct winrm_host *host)
+bool winrm_ticket_discard_unless_fresh(struct winrm_host *host)
 {
-    struct winrm_ticket *ticket = ticket_of(host);
+    struct winrm_ticket *ticket = find_or_add_cached_ticket(host);
 
-    if (ticket->good != NULL && age_ms(ticket->good) < TICKET_AGAIN_MS &&
-        ticket->good->ends > time(NULL)) {
+    if (ticket->valid != NULL && get_fetch_age_ms(ticket->valid) < TICKET_RETRY_MS &&
+        ticket->valid->ends > time(NULL)) {
         return false;
     }
-    keep_fetch(&ticket->good, NULL);
+    replace_and_unref_ticket_fetch(&ticket->valid, NULL);
     return true;
 }
 
@@ -405,13 +404,14 @@ void winrm_tickets_free(struct winrm *winrm)
 
     LL_FOREACH_SAFE(winrm->tickets, ticket, next)
     {
-        fetch_collect(ticket, winrm->live);
-        if (ticket->coming != NULL) {
-            lockout_end(live_lockout(winrm->live), &ticket->coming->try, LOCKOUT_UNANSWERED);
+        collect_finished_fetch(ticket, winrm->live);
+        if (ticket->pending != NULL) {
+            lockout_record_login_result(
+                winrm->live->lockout, &ticket->pending->attempt, LOCKOUT_UNANSWERED);
         }
-        fetch_release(ticket->good);
-        fetch_release(ticket->coming);
-        fetch_release(ticket->failed);
+        unref_ticket_fetch(ticket->valid);
+        unref_ticket_fetch(ticket->pending);
+        unref_ticket_fetch(ticket->failed);
         free(ticket->key);
         free(ticket);
     }

@@ -20,7 +20,7 @@
 
 #define CHECK_TIME_MIN_MS 500
 
-/* What batond.service reads, and as whom. */
+/* The configuration file and the user of batond.service. */
 #define SERVICE_FILE "/etc/baton/baton.xml"
 #define SERVICE_USER "baton"
 
@@ -31,8 +31,8 @@ struct check {
     int n_enabled;
 };
 
-/* One more line. */
-static void add_check_line(struct baton_error *all, const struct baton_error *one)
+/* Appends the error `one` to `all` as a new line. */
+static void append_error(struct baton_error *all, const struct baton_error *one)
 {
     size_t used = strlen(all->text);
 
@@ -40,48 +40,50 @@ static void add_check_line(struct baton_error *all, const struct baton_error *on
     snprintf(all->text + used, sizeof all->text - used, "%s%s", used > 0 ? "\n" : "", one->text);
 }
 
-static void clear_progress(const struct check *check)
+static void clear_progress_line(const struct check *check)
 {
     if (check->terminal) {
         fputs("\r\033[K", stderr);
     }
 }
 
-static void on_found(void *arg, const char *file, int line, const char *text)
+static void on_lint_warning(void *arg, const char *file, int line, const char *text)
 {
-    clear_progress(arg);
+    clear_progress_line(arg);
     fprintf(stderr, "%s:%d: warning: %s\n", file, line, text);
 }
 
-/* The device is not opened, which would start it. */
-static void check_watchdog(const struct config *config)
+/* Warns if the watchdog device is missing or unusable. Does not open the device, because that would
+ * start its countdown. */
+static void warn_if_watchdog_unusable(const struct config *config)
 {
     const char *device = config->peers != NULL ? config->peers->watchdog : NULL;
     bool is_missing = device != NULL && access(device, F_OK) != 0;
 
-    if (is_missing || (device != NULL && !kernel_is_own())) {
+    if (is_missing || (device != NULL && !kernel_in_initial_namespaces())) {
         fprintf(
             stderr,
-            "%s:%d: warning: <guardian>: watchdog %s: %s. Without it this node takes no baton: "
-            "%sremove it here\n",
+            "%s:%d: warning: <guardian>: watchdog %s: %s. Without a watchdog this node can't "
+            "become active: %sremove the watchdog attribute\n",
             config->file, config->peers->line, device,
             is_missing ? strerror(errno) : KERNEL_SHARED_TEXT,
             is_missing ? "load its driver, or " : "");
     }
 }
 
-static void on_progress(void *arg, const struct explore_progress *progress)
+static void print_simulation_progress(void *arg, const struct explore_progress *progress)
 {
     const struct check *check = arg;
 
-    clear_progress(check);
+    clear_progress_line(check);
     fprintf(
         stderr, "%s: %lld runs, %.0f a second", check->group->name, (long long)progress->runs,
         progress->runs_a_second);
 }
 
-/* All that does not even load is said at once, before anything is explored. */
-static enum baton_err load_all(const struct config *config, struct baton_error *error)
+/* Loads every policy, so that all load errors are reported together before exploration starts. */
+static enum baton_err check_all_policies_load(
+    const struct config *config, struct baton_error *error)
 {
     struct baton_error one;
     int i;
@@ -90,25 +92,28 @@ static enum baton_err load_all(const struct config *config, struct baton_error *
         struct policy *policy = NULL;
         struct site site;
 
-        if (loader_group(config, &config->group[i], loader_world(), &site, &policy, &one) !=
+        if (loader_load_group_policy(
+                config, &config->group[i], loader_stub_io_interface(), &site, &policy, &one) !=
             BATON_OK) {
-            add_check_line(error, &one);
+            append_error(error, &one);
         }
         policy_free(policy);
     }
     return error->code;
 }
 
-/* A hash of the kinds and names of the resources. 0: the group has an address, or does not load. */
-static uint64_t hash_resources(const struct config *config, const struct config_group *group)
+/* Returns a hash of the kinds and names of the group's resources, or 0 if the group has an address
+ * or its policy does not load. */
+static uint64_t hash_resource_names(const struct config *config, const struct config_group *group)
 {
     struct policy *policy = NULL;
     struct baton_error ignored;
     struct site site;
     uint64_t hash = 0;
 
-    if (group->n_addresses == 0 && config_is_ours(config, group) &&
-        loader_group(config, group, loader_world(), &site, &policy, &ignored) == BATON_OK) {
+    if (group->n_addresses == 0 && config_is_group_managed(config, group) &&
+        loader_load_group_policy(
+            config, group, loader_stub_io_interface(), &site, &policy, &ignored) == BATON_OK) {
         const struct group_rules *rules = &policy_table(policy)->rules;
 
         hash = TEXT_HASH;
@@ -120,7 +125,8 @@ static uint64_t hash_resources(const struct config *config, const struct config_
     return hash;
 }
 
-enum baton_err check_groups_differ(const struct config *config, struct baton_error *error)
+enum baton_err check_groups_differ_in_resources(
+    const struct config *config, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
     uint64_t *hash;
@@ -128,18 +134,18 @@ enum baton_err check_groups_differ(const struct config *config, struct baton_err
     if (config->peers == NULL || config->n_groups < 2) {
         return BATON_OK;
     }
-    hash = memory_zeroed((size_t)config->n_groups, sizeof *hash);
+    hash = memory_calloc((size_t)config->n_groups, sizeof *hash);
     for (int i = 0; i < config->n_groups && err == BATON_OK; i++) {
         const struct config_group *group = &config->group[i];
 
-        hash[i] = hash_resources(config, group);
+        hash[i] = hash_resource_names(config, group);
         for (int j = 0; j < i && hash[i] != 0; j++) {
             if (hash[j] == hash[i]) {
                 err = baton_fail(
                     error, BATON_INVALID,
                     "%s:%d: groups \"%s\" and \"%s\" have no address, and their resources have the "
-                    "same names. Peers would take them for one group that is being renamed: give a "
-                    "resource of one of them another name",
+                    "same names. Peers would mistake them for one group that is being renamed: "
+                    "rename a resource in one of the groups",
                     group->file, group->line, config->group[j].name, group->name);
             }
         }
@@ -148,13 +154,13 @@ enum baton_err check_groups_differ(const struct config *config, struct baton_err
     return err;
 }
 
-static enum baton_err check_group(struct check *check, struct baton_error *error)
+static enum baton_err lint_and_simulate_group_policy(struct check *check, struct baton_error *error)
 {
     const struct config_group *group = check->group;
     struct policy_limits limits = {group->memory_max, group->instructions_max};
     struct site site = {0};
     int64_t share_ms = CHECK_TIME_ALL_MS / check->n_enabled;
-    struct rehearsal_setup setup = {
+    struct policy_trial_setup setup = {
         .file = group->policy_file,
         .lua_directory = check->config->lua_directory,
         .limits = &limits,
@@ -163,49 +169,49 @@ static enum baton_err check_group(struct check *check, struct baton_error *error
         .peers = check->config->peers,
         .time_ms = share_ms < CHECK_TIME_MS ? share_ms : CHECK_TIME_MS,
         .jobs = check->for_reload ? 1 : 0,
-        .found = on_found,
-        .progress = check->terminal ? on_progress : NULL,
+        .found = on_lint_warning,
+        .progress = check->terminal ? print_simulation_progress : NULL,
         .arg = check,
     };
-    struct policy_trial rehearsal;
-    char text[REHEARSAL_TEXT_MAX];
+    struct policy_trial trial;
+    char text[POLICY_TRIAL_TEXT_MAX];
     enum baton_err err;
 
     if (setup.time_ms < CHECK_TIME_MIN_MS) {
         setup.time_ms = CHECK_TIME_MIN_MS;
     }
-    if (!check->for_reload) { /* a reload must not wait for a name server */
-        setup.store = etcd_placement_of_config(check->config, group);
-        etcd_placement_warn(check->config, group, &setup.store);
+    if (!check->for_reload) { /* a reload must not block on DNS */
+        setup.store = etcd_placement_from_config(check->config, group);
+        etcd_placement_warn_of_quorum_risk(check->config, group, &setup.store);
     }
-    config_site(check->config, group, &site);
-    err = policy_trial_run(&setup, &rehearsal, error);
-    clear_progress(check);
+    config_describe_group_for_policy(check->config, group, &site);
+    err = policy_trial_lint_and_simulate(&setup, &trial, error);
+    clear_progress_line(check);
     if (err == BATON_OK) {
-        policy_trial_format(&rehearsal, text, sizeof text);
+        policy_trial_format_summary(&trial, text, sizeof text);
         if (check->for_reload) {
-            printf(CHECK_DIGEST, (unsigned long long)policy_trial_digest(rehearsal.policy, &site));
+            printf(CHECK_DIGEST, (unsigned long long)hash_policy_and_config(trial.policy, &site));
         } else {
             printf("%s: %s\n", group->name, text);
         }
-        fflush(stdout); /* the next one forks */
-        err = policy_trial_verdict(&rehearsal, error);
+        fflush(stdout); /* else the next fork would duplicate the buffered output */
+        err = policy_trial_get_failure_error(&trial, error);
     }
-    if (err != BATON_OK && rehearsal.explored) {
+    if (err != BATON_OK && trial.explored) {
         size_t used = strlen(error->text);
 
         snprintf(
             error->text + used, sizeof error->text - used,
-            " (to see it: baton policy check %s --config %s --group %s --out FILE)",
+            " (to reproduce: baton policy check %s --config %s --group %s --out FILE)",
             group->policy_file, check->config->file, group->name);
     }
-    policy_trial_fini(&rehearsal);
+    policy_trial_fini(&trial);
     return err;
 }
 
-/* Root reads every file, the service does not: a child that is its user looks once more. A warning
- * only, because a drop-in may let the service run as somebody else. */
-static void look_as_service(const char *file, const char *node)
+/* Loads the configuration again in a child process as the service's user, who can read fewer files
+ * than root. A failure is only a warning, because a systemd drop-in may set another user. */
+static void check_config_as_service_user(const char *file, const char *node)
 {
     struct baton_error error;
     struct config *config = NULL;
@@ -216,12 +222,12 @@ static void look_as_service(const char *file, const char *node)
     }
     child = fork();
     if (child == 0) {
-        if (privileges_become(SERVICE_USER, false, &error) == BATON_OK &&
-            config_load_as(file, node, &config, &error) != BATON_OK) {
+        if (privileges_switch_user(SERVICE_USER, false, &error) == BATON_OK &&
+            config_load_for_daemon(file, node, &config, &error) != BATON_OK) {
             fprintf(
                 stderr,
                 "%s: warning: batond.service runs as the user " SERVICE_USER
-                ", who can't use it:\n%s\n",
+                ", who can't load this configuration:\n%s\n",
                 file, error.text);
         }
         _exit(0);
@@ -231,24 +237,24 @@ static void look_as_service(const char *file, const char *node)
     }
 }
 
-/* A daemon that reloads asks of its own groups only. */
-static bool is_wanted(const struct check *check, const struct config_group *group)
+/* True if the group is to be checked. A reload checks only the groups of this daemon. */
+static bool should_check_group(const struct check *check, const struct config_group *group)
 {
-    return check->for_reload ? config_is_ours(check->config, group) : group->enabled;
+    return check->for_reload ? config_is_group_managed(check->config, group) : group->enabled;
 }
 
-/* Groups share most certificates, so only the one that ends first is named. */
-static void warn_of_expiry(const struct check *check)
+/* Warns about the certificate that expires first; the groups share most certificates. */
+static void warn_of_certificate_expiry(const struct check *check)
 {
     const struct config *config = check->config;
     struct expiry *expiry = certificate_expiry_new(config, config->state_directory, NULL);
-    struct readiness_word first = {.ends_ms = INT64_MAX}, word;
+    struct readiness_fact_result first = {.ends_ms = INT64_MAX}, result;
     int i;
 
     for (i = 0; i < config->n_groups; i++) {
-        if (is_wanted(check, &config->group[i])) {
-            certificate_expiry_ask(expiry, &config->group[i], &word);
-            first = word.outcome == GROUP_FAIL && word.ends_ms < first.ends_ms ? word : first;
+        if (should_check_group(check, &config->group[i])) {
+            certificate_expiry_check(expiry, &config->group[i], &result);
+            first = result.outcome == GROUP_FAIL && result.ends_ms < first.ends_ms ? result : first;
         }
     }
     if (first.ends_ms != INT64_MAX) {
@@ -257,22 +263,22 @@ static void warn_of_expiry(const struct check *check)
     certificate_expiry_free(expiry);
 }
 
-enum baton_err check_run(
+enum baton_err check_configuration(
     const char *file, const char *node, bool for_reload, struct baton_error *error)
 {
     struct check check = {.for_reload = for_reload};
     struct config *config = NULL;
     struct baton_error one;
-    enum baton_err err = config_load_as(file, node, &config, error);
+    enum baton_err err = config_load_for_daemon(file, node, &config, error);
     int i;
 
     if (err == BATON_OK && config->user != NULL && geteuid() == 0) {
-        /* As the daemon will read it. */
-        err = privileges_become(config->user, false, error);
+        /* Load the file again as the configured user, as the daemon does. */
+        err = privileges_switch_user(config->user, false, error);
         config_free(config);
         config = NULL;
         if (err == BATON_OK) {
-            err = config_load_as(file, node, &config, error);
+            err = config_load_for_daemon(file, node, &config, error);
         }
     }
     if (err != BATON_OK) {
@@ -284,24 +290,26 @@ enum baton_err check_run(
     check.config = config;
     check.terminal = !for_reload && isatty(STDERR_FILENO);
     for (i = 0; i < config->n_groups; i++) {
-        check.n_enabled += is_wanted(&check, &config->group[i]);
+        check.n_enabled += should_check_group(&check, &config->group[i]);
     }
-    if (for_reload || node == NULL) { /* else it may be another machine's */
-        check_watchdog(config);
+    /* With --node, the configuration may be meant for another machine. */
+    if (for_reload || node == NULL) {
+        warn_if_watchdog_unusable(config);
     }
     if (!for_reload && config->user == NULL) {
-        look_as_service(file, node);
+        check_config_as_service_user(file, node);
     }
-    warn_of_expiry(&check);
+    warn_of_certificate_expiry(&check);
     *error = (struct baton_error){0};
-    err = load_all(config, error);
+    err = check_all_policies_load(config, error);
     if (err == BATON_OK) {
-        err = check_groups_differ(config, error);
+        err = check_groups_differ_in_resources(config, error);
     }
     for (i = 0; err == BATON_OK && i < config->n_groups; i++) {
         check.group = &config->group[i];
-        if (is_wanted(&check, check.group) && check_group(&check, &one) != BATON_OK) {
-            add_check_line(error, &one);
+        if (should_check_group(&check, check.group) &&
+            lint_and_simulate_group_policy(&check, &one) != BATON_OK) {
+            append_error(error, &one);
         }
     }
     config_free(config);

@@ -1,8 +1,7 @@
-/* The check of a whole configuration: load, lint and explore the policy of every group.
+/* Checks a whole configuration: loads, lints and explores the policy of every group.
  *
- * `batond --check` does this, and a reload does it in a child process. Blocks, for some
- * seconds a group.
- */
+ * Used by `batond --check`, and in a child process by a reload. Blocks for some seconds per
+ * group. */
 #ifndef BATON_PROGRAMS_BATOND_CHECK_H
 #define BATON_PROGRAMS_BATOND_CHECK_H
 
@@ -10,25 +9,27 @@
 
 #include <stdbool.h>
 
-#define CHECK_TIME_MS     3000  /* to explore one group in */
-#define CHECK_TIME_ALL_MS 30000 /* to explore all groups in, however many there are */
+#define CHECK_TIME_MS     3000  /* time limit for exploring one group */
+#define CHECK_TIME_ALL_MS 30000 /* time limit for exploring all groups together */
 
-/* The line that says that a group was checked, with its policy_trial_digest. */
+/* Format of the line that a configuration check prints per group: a hash of policy and settings. */
 #define CHECK_DIGEST "digest %016llx\n"
 
-/* Warnings go to standard error, what was tried to standard output. Starts nothing. The error
- * has one line for each thing that is wrong, each with file and, where there is one, line.
+/* Checks the configuration without starting anything. Prints warnings to stderr and a summary for
+ * each group to stdout. The error has one line per problem, with the file and, if known, the line
+ * number.
  *
- * `for_reload`: a daemon waits for this and goes on with its work meanwhile: on one core only
- * and with the least priority, and instead of what was tried a CHECK_DIGEST for each group.
- * `node`: as in config_load_as. */
-enum baton_err check_run(
+ * With `for_reload`, a running daemon waits for the result: the check uses one core at the lowest
+ * priority, and prints CHECK_DIGEST lines instead of summaries. `node`: see config_load_for_daemon.
+ */
+enum baton_err check_configuration(
     const char *file, const char *node, bool for_reload, struct baton_error *error);
 
 struct config;
 
-/* Peers recognize a renamed group without an address by the names of its resources. BATON_INVALID
- * if two groups of this node can't be told apart in that way. */
-enum baton_err check_groups_differ(const struct config *config, struct baton_error *error);
+/* Returns BATON_INVALID if two groups of this node have no address and the same resource names.
+ * Peers use these names to recognize a renamed group without an address. */
+enum baton_err check_groups_differ_in_resources(
+    const struct config *config, struct baton_error *error);
 
 #endif

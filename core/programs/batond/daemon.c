@@ -1,9 +1,16 @@
-/* Start, run and end. */
+/* Startup, event loop and shutdown of the daemon, which runs all groups on one event loop.
+ *
+ * SIGTERM or SIGINT ends the daemon and leaves every service running. In peer mode the guardian
+ * outlives the daemon and stays armed: it stops the service unless the daemon is back in time.
+ *
+ * In shadow mode the daemon monitors as usual but changes nothing, so it can run beside another
+ * failover tool, or share its configuration with a normal daemon. */
 #include "base/text.h"
 #include "engine/shadow/shadow.h"
 #include "programs/batond/internal.h"
 #include "programs/batond/notify.h"
 
+#include <libgen.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,30 +19,27 @@
 #include <sys/stat.h>
 #include <time.h>
 
-/* ---- Configurations ------------------------------------------------------------------- */
+/* ---- Configuration ---- */
 
-struct daemon_config *daemon_config_use(struct daemon_config *config)
+struct daemon_config *daemon_config_ref(struct daemon_config *config)
 {
-    config->users++;
+    config->refcount++;
     return config;
 }
 
-void daemon_config_drop(struct daemon_config *config)
+void daemon_config_unref(struct daemon_config *config)
 {
-    if (config == NULL || --config->users > 0) {
+    if (config == NULL || --config->refcount > 0) {
         return;
     }
     config_free(config->config);
     free(config);
 }
 
-/* Take `*text` and add to it. */
-static void extend(char **text, const char *more)
+/* Appends `suffix` to a path that `config` owns. */
+static void append_to_config_path(struct config *config, char **path, const char *suffix)
 {
-    char *longer = text_format("%s%s", *text, more);
-
-    free(*text);
-    *text = longer;
+    *path = config_take_string_ownership(config, text_format_alloc("%s%s", *path, suffix));
 }
 
 enum baton_err daemon_config_load(
@@ -45,22 +49,22 @@ enum baton_err daemon_config_load(
     enum baton_err err;
 
     config->read_ms = (int64_t)time(NULL) * 1000;
-    err = config_load_as(setup->config_file, setup->node, &config->config, error);
+    err = config_load_for_daemon(setup->config_file, setup->node, &config->config, error);
     if (err != BATON_OK) {
         free(config);
         return err;
     }
-    config->users = 1;
-    if (setup->shadow) { /* beside the one that acts */
-        extend(&config->config->state_directory, "/shadow");
-        extend(&config->config->control_socket, ".shadow");
+    config->refcount = 1;
+    if (setup->shadow) { /* shadow mode avoids the paths and the port of the normal daemon */
+        append_to_config_path(config->config, &config->config->state_directory, "/shadow");
+        append_to_config_path(config->config, &config->config->control_socket, ".shadow");
         config->config->api.port++;
     }
     *out = config;
     return BATON_OK;
 }
 
-/* ---- Log ------------------------------------------------------------------------------ */
+/* ---- Logging ---- */
 
 void daemon_log(
     struct daemon *daemon, enum world_level level, const char *group, const char *format, ...)
@@ -75,94 +79,124 @@ void daemon_log(
     daemon->world->ops->log(daemon->world, &line);
 }
 
-/* ---- Events --------------------------------------------------------------------------- */
+static void log_peer_mode_start(struct daemon *daemon)
+{
+    const struct config_peers *peers = daemon->config->config->peers;
 
-static void on_end(evutil_socket_t signal, short what, void *arg)
+    if (peers == NULL) {
+        return;
+    }
+    daemon_log(
+        daemon, WORLD_INFO, NULL, "this is node %s, in peer mode; the leases are in etcd at %s%s",
+        peers->self, peers->etcd.endpoint[0], peers->etcd.n_endpoints > 1 ? " and others" : "");
+    if (!peers->guardian) {
+        daemon_log(
+            daemon, WORLD_WARNING, NULL,
+            "there is no guardian: if batond exits or hangs, the service keeps running without a "
+            "lease, and a second node will start it too");
+    }
+}
+
+/* Logs how long each service that this node owns keeps running after the daemon has exited. */
+static void log_lease_time_left(struct daemon *daemon)
+{
+    int64_t now_ms = world_now_ms(daemon->world);
+    int i;
+
+    for (i = 0; i < daemon->n_groups; i++) {
+        const struct group *group = controller_group(daemon->controller[i]);
+        int64_t left_ms = group->peers != NULL ? group->peers->stop_at_ms - now_ms : 0;
+
+        if (group->peers != NULL && group->owner == group->peers->self && left_ms > 0) {
+            daemon_log(
+                daemon, WORLD_WARNING, group->name,
+                "the lease is no longer renewed: the guardian stops the service here unless batond "
+                "is back within %.1f s. Next time, run `baton failover %s --wait` first",
+                (double)left_ms / 1000, group->name);
+        }
+    }
+}
+
+/* ---- Signal and timer events ---- */
+
+static void on_exit_signal(evutil_socket_t signal, short what, void *arg)
 {
     struct daemon *daemon = arg;
 
     (void)what;
     daemon_log(
-        daemon, WORLD_INFO, NULL, "%s: ending%s", signal == SIGTERM ? "SIGTERM" : "SIGINT",
-        daemon->config->config->peers == NULL ? "; every service stays where it is" : "");
-    peer_mode_log_end(daemon);
-    notify_send("STOPPING=1");
+        daemon, WORLD_INFO, NULL, "%s: exiting%s", signal == SIGTERM ? "SIGTERM" : "SIGINT",
+        daemon->config->config->peers == NULL ? "; all services keep running" : "");
+    log_lease_time_left(daemon);
+    notify_systemd("STOPPING=1");
     if (daemon->shared != NULL) {
-        pool_mode_end(daemon->shared);
+        controller_pool_mode_shut_down(daemon->shared);
     } else {
         event_base_loopbreak(daemon->base);
     }
 }
 
-static void on_hangup(evutil_socket_t signal, short what, void *arg)
+static void on_sighup(evutil_socket_t signal, short what, void *arg)
 {
     (void)signal;
     (void)what;
     daemon_reload(arg, NULL, NULL);
 }
 
-static void on_watchdog(evutil_socket_t fd, short what, void *arg)
+static void send_systemd_watchdog_ping(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     (void)arg;
-    notify_send("WATCHDOG=1");
+    notify_systemd("WATCHDOG=1");
 }
 
-static enum baton_err add_events(struct daemon *daemon, struct baton_error *error)
+static enum baton_err add_signal_and_watchdog_events(
+    struct daemon *daemon, struct baton_error *error)
 {
     static const int number[DAEMON_SIGNALS] = {SIGTERM, SIGINT, SIGHUP};
-    int64_t watchdog_us = notify_watchdog_us() / 2;
-    struct timeval every = {watchdog_us / 1000000, watchdog_us % 1000000};
+    int64_t watchdog_us = systemd_watchdog_timeout_us() / 2;
+    struct timeval interval = {watchdog_us / 1000000, watchdog_us % 1000000};
     int i;
 
     for (i = 0; i < DAEMON_SIGNALS; i++) {
-        daemon->signal[i] =
-            evsignal_new(daemon->base, number[i], i == DAEMON_HUP ? on_hangup : on_end, daemon);
+        daemon->signal[i] = evsignal_new(
+            daemon->base, number[i], number[i] == SIGHUP ? on_sighup : on_exit_signal, daemon);
         if (evsignal_add(daemon->signal[i], NULL) != 0) {
-            return baton_fail(error, BATON_IO, "can't listen for signal %d", number[i]);
+            return baton_fail(error, BATON_IO, "can't install a handler for signal %d", number[i]);
         }
     }
-    daemon->watchdog = event_new(daemon->base, -1, EV_PERSIST, on_watchdog, daemon);
+    daemon->watchdog = event_new(daemon->base, -1, EV_PERSIST, send_systemd_watchdog_ping, daemon);
     if (watchdog_us > 0) {
-        event_add(daemon->watchdog, &every);
+        event_add(daemon->watchdog, &interval);
     }
     return BATON_OK;
 }
 
-/* ---- Life ----------------------------------------------------------------------------- */
+/* ---- Startup and shutdown ---- */
 
-/* The shadow's own folder is in the configured one, which may not be there yet. */
-static void make_parent(const char *directory)
-{
-    char *parent = strdup(directory);
-    char *slash = strrchr(parent, '/');
-
-    if (slash != NULL && slash != parent) {
-        *slash = '\0';
-        mkdir(parent, 0700); /* where that fails, what follows does, and says why */
-    }
-    free(parent);
-}
-
-static enum baton_err open_world(struct daemon *daemon, struct baton_error *error)
+static enum baton_err open_journal_and_io_layer(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
     struct journal_setup journal = {
         .directory = config->state_directory, .keep_ms = config->keep_ms};
     struct live_setup live = {.config = config, .runner = daemon->runner};
-    struct event_config *how = event_config_new();
+    struct event_config *base_config = event_config_new();
     enum baton_err err;
 
-    /* A probe each 0.2 s wants better than the tick of the coarse clock. */
-    event_config_set_flag(how, EVENT_BASE_FLAG_PRECISE_TIMER);
-    daemon->base = event_base_new_with_config(how);
-    event_config_free(how);
+    /* The coarse clock is too imprecise for probes at 0.2 s intervals. */
+    event_config_set_flag(base_config, EVENT_BASE_FLAG_PRECISE_TIMER);
+    daemon->base = event_base_new_with_config(base_config);
+    event_config_free(base_config);
     if (daemon->base == NULL) {
-        return baton_fail(error, BATON_IO, "can't make the event loop");
+        return baton_fail(error, BATON_IO, "can't create the event loop");
     }
     if (daemon->setup.shadow) {
-        make_parent(config->state_directory);
+        char *copy = strdup(config->state_directory);
+
+        /* Create the parent of shadow mode's directory. Opening the journal reports any error. */
+        mkdir(dirname(copy), 0700);
+        free(copy);
     }
     journal.base = live.base = daemon->base;
     err = journal_open(&journal, &daemon->journal, error);
@@ -180,77 +214,77 @@ static enum baton_err open_world(struct daemon *daemon, struct baton_error *erro
     return err;
 }
 
-enum baton_err daemon_new(
-    const struct daemon_setup *setup, struct daemon **out, struct baton_error *error)
+static enum baton_err open_control_api(struct daemon *daemon, struct baton_error *error)
 {
-    struct daemon *daemon = calloc(1, sizeof *daemon);
-    struct control_setup control = {.reload = daemon_reload, .reload_skipped = reload_skipped};
-    enum baton_err err;
+    const struct config *config = daemon->config->config;
+    struct control_setup control = {
+        .socket = config->control_socket,
+        .base = daemon->base,
+        .world = daemon->world,
+        .journal = daemon->journal,
+        .n_controllers = daemon->n_groups,
+        .controller = daemon->controller,
+        .pool = daemon->pool,
+        .reload = daemon_reload,
+        .reload_was_group_skipped = reload_was_group_skipped,
+        .reload_arg = daemon,
+        .api = &config->api,
+        .state_directory = config->state_directory,
+        .health_address = config->peers != NULL ? config->peers->health_address : NULL,
+        .health_port = config->peers != NULL ? config->peers->health_port : 0,
+    };
 
-    daemon->setup = *setup;
-    err = daemon_config_load(setup, &daemon->config, error);
-    if (err == BATON_OK) {
-        err = peer_mode_check(daemon, error);
+    return control_new(&control, &daemon->control, error);
+}
+
+static enum baton_err start_daemon(struct daemon *daemon, struct baton_error *error)
+{
+    enum baton_err err = daemon_config_load(&daemon->setup, &daemon->config, error);
+
+    if (err == BATON_OK && daemon->config->config->peers != NULL && daemon->setup.shadow) {
+        err = baton_fail(
+            error, BATON_INVALID,
+            "%s:%d: --shadow can't be used with <peers>, because a shadow never acquires the "
+            "lease: use a configuration without <peers> that reaches the nodes by <ssh>",
+            daemon->config->config->file, daemon->config->config->peers->line);
     }
     if (err == BATON_OK) {
         err = drop_root(daemon, error);
     }
     if (err == BATON_OK) {
-        err = open_world(daemon, error);
+        err = open_journal_and_io_layer(daemon, error);
     }
     if (err == BATON_OK) {
         err = daemon_start_groups(daemon, error);
     }
     if (err == BATON_OK) {
-        daemon->trial = reload_trial_new(daemon);
-        err = add_events(daemon, error);
+        daemon->trial = reload_config_checker_new(daemon);
+        err = add_signal_and_watchdog_events(daemon, error);
     }
-    if (err == BATON_OK) {
-        control.socket = daemon->config->config->control_socket;
-        control.base = daemon->base;
-        control.world = daemon->world;
-        control.journal = daemon->journal;
-        control.n_controllers = daemon->n_groups;
-        control.controller = daemon->controller;
-        control.reload_arg = daemon;
-        control.pool = daemon->shared != NULL ? pool_mode_pool(daemon->shared) : NULL;
-        control.api = &daemon->config->config->api;
-        control.state_directory = daemon->config->config->state_directory;
-        if (daemon->config->config->peers != NULL) {
-            control.health_address = daemon->config->config->peers->health_address;
-            control.health_port = daemon->config->config->peers->health_port;
-        }
-        err = control_new(&control, &daemon->control, error);
-    }
-    if (err != BATON_OK) {
-        daemon_free(daemon);
-        return err;
-    }
-    *out = daemon;
-    return BATON_OK;
+    return err == BATON_OK ? open_control_api(daemon, error) : err;
 }
 
-enum baton_err daemon_run(struct daemon *daemon, struct baton_error *error)
+static enum baton_err run_event_loop(struct daemon *daemon, struct baton_error *error)
 {
     if (daemon->setup.shadow) {
         daemon_log(
             daemon, WORLD_WARNING, NULL,
-            "in shadow: batond takes no action, and logs what it would do; its state is in %s",
+            "shadow mode: batond takes no action, and logs what it would do; its state is in %s",
             daemon->config->config->state_directory);
     }
-    drop_root_log(daemon);
-    peer_mode_log_start(daemon);
+    log_privileges(daemon);
+    log_peer_mode_start(daemon);
     daemon_log(
-        daemon, WORLD_INFO, NULL, "ready: %d group(s) of %s, control socket %s", daemon->n_groups,
+        daemon, WORLD_INFO, NULL, "ready: %d group(s) from %s, control socket %s", daemon->n_groups,
         daemon->config->config->file, daemon->config->config->control_socket);
-    notify_send("READY=1");
+    notify_systemd("READY=1");
     if (event_base_dispatch(daemon->base) != 0) {
         return baton_fail(error, BATON_IO, "the event loop failed");
     }
     return BATON_OK;
 }
 
-static void free_events(struct daemon *daemon)
+static void free_signal_and_watchdog_events(struct daemon *daemon)
 {
     int i;
 
@@ -264,21 +298,18 @@ static void free_events(struct daemon *daemon)
     }
 }
 
-void daemon_free(struct daemon *daemon)
+static void free_daemon(struct daemon *daemon)
 {
-    if (daemon == NULL) {
-        return;
-    }
     control_free(daemon->control);
     daemon->control = NULL;
-    reload_trial_free(daemon->trial);
+    reload_config_checker_free(daemon->trial);
     while (daemon->n_groups > 0) {
-        daemon_drop_group(daemon, daemon->n_groups - 1);
+        daemon_remove_group(daemon, daemon->n_groups - 1);
     }
     if (daemon->journal != NULL) {
         journal_close(daemon->journal);
     }
-    pool_mode_free(daemon->shared);
+    controller_pool_mode_free(daemon->shared);
     certificate_expiry_free(daemon->expiry);
     etcd_health_free(daemon->etcd_health);
     if (daemon->setup.shadow && daemon->world != daemon->live) {
@@ -287,12 +318,26 @@ void daemon_free(struct daemon *daemon)
     if (daemon->live != NULL) {
         live_free(daemon->live);
     }
-    free_events(daemon);
-    daemon_config_drop(daemon->config);
+    free_signal_and_watchdog_events(daemon);
+    daemon_config_unref(daemon->config);
     if (daemon->base != NULL) {
         event_base_free(daemon->base);
     }
     free(daemon->group);
     free(daemon->controller);
     free(daemon);
+}
+
+enum baton_err daemon_run(const struct daemon_setup *setup, struct baton_error *error)
+{
+    struct daemon *daemon = calloc(1, sizeof *daemon);
+    enum baton_err err;
+
+    daemon->setup = *setup;
+    err = start_daemon(daemon, error);
+    if (err == BATON_OK) {
+        err = run_event_loop(daemon, error);
+    }
+    free_daemon(daemon);
+    return err;
 }

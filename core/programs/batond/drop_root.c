@@ -1,4 +1,4 @@
-/* From whoever started it to who it is to be: before the first thread, file of its own or child. */
+/* Switches to the configured user and drops privileges, before any thread or child is created. */
 #include "base/text.h"
 #include "live/exec/runner_link.h"
 #include "programs/batond/internal.h"
@@ -15,90 +15,93 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Folders that are missing are made here, as in /run and /var/lib only root can. */
-static void make_folder(const char *path, mode_t mode, const struct passwd *owner)
+/* Creates a missing directory and its parents for `owner`; in /run and /var/lib only root can. */
+static void make_directory_tree_for_user(const char *path, mode_t mode, const struct passwd *owner)
 {
     char *copy = strdup(path);
     struct owner_saved saved;
 
     if (access(path, F_OK) != 0) {
-        make_folder(dirname(copy), 0755, owner);
-        /* Where that fails, who needs the folder says so. */
-        if (owner_enter(path, TRUST_PEOPLE, &saved) && mkdir(path, mode) == 0 &&
-            chmod(path, mode) == 0 && chown(path, owner->pw_uid, owner->pw_gid) != 0) {
+        make_directory_tree_for_user(dirname(copy), 0755, owner);
+        /* A failure to create a directory is reported later, by the code that uses it. */
+        if (owner_impersonate_path_owner(path, TRUST_LOGIN_USERS, &saved) &&
+            mkdir(path, mode) == 0 && chmod(path, mode) == 0 &&
+            chown(path, owner->pw_uid, owner->pw_gid) != 0) {
             errno = 0;
         }
-        owner_leave(&saved);
+        owner_end_impersonation(&saved);
     }
     free(copy);
 }
 
-static void make_folders(const struct config *config)
+static void make_state_and_socket_directories(const struct config *config)
 {
     char buffer[4096], *socket = strdup(config->control_socket);
     struct passwd entry, *owner = NULL;
 
     if (getpwnam_r(config->user, &entry, buffer, sizeof buffer, &owner) == 0 && owner != NULL) {
-        make_folder(config->state_directory, 0700, owner);
-        make_folder(dirname(socket), 0755, owner);
+        make_directory_tree_for_user(config->state_directory, 0700, owner);
+        make_directory_tree_for_user(dirname(socket), 0755, owner);
     }
     free(socket);
 }
 
-/* What an earlier daemon has left as root. */
-static enum baton_err check_state(const struct config *config, struct baton_error *error)
+/* Checks that the state directory and the journal are writable; an earlier daemon may have created
+ * them as root. */
+static enum baton_err check_state_directory_writable(
+    const struct config *config, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
-    char *journal = text_format("%s/" JOURNAL_FILE, config->state_directory);
+    char *journal = text_format_alloc("%s/" JOURNAL_FILE, config->state_directory);
 
     if (access(config->state_directory, W_OK) != 0 ||
         (access(journal, W_OK) != 0 && errno != ENOENT)) {
         err = baton_fail(
-            error, BATON_REFUSED, "the user %s can't write in %s: chown -R %s: %s", config->user,
-            config->state_directory, config->user, config->state_directory);
+            error, BATON_REFUSED, "the user %s can't write in %s; run: chown -R %s: %s",
+            config->user, config->state_directory, config->user, config->state_directory);
     }
     free(journal);
     return err;
 }
 
-/* Hooks that are to run as a third user are run by who is left behind as that one. */
-static enum baton_err leave_runner(struct daemon *daemon, struct baton_error *error)
+/* Starts baton-runner, while still root, if hooks are to run as another user than the daemon. */
+static enum baton_err start_hook_runner(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
     struct hooks_user user;
-    enum baton_err err = hooks_user_find(config->hooks_user, false, &user, error);
+    enum baton_err err = hooks_look_up_user_account(config->hooks_user, false, &user, error);
 
     if (err != BATON_OK || !user.other || strcmp(user.name, config->user) == 0) {
         return err;
     }
-    return runner_launch(&user, &daemon->runner, error);
+    return runner_fork_helper_process(&user, &daemon->runner, error);
 }
 
-static enum baton_err leave_root(struct daemon *daemon, struct baton_error *error)
+static enum baton_err switch_from_root(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
     enum baton_err err;
 
-    make_folders(config);
-    err = leave_runner(daemon, error);
+    make_state_and_socket_directories(config);
+    err = start_hook_runner(daemon, error);
     if (err == BATON_OK) {
-        err = privileges_become(config->user, config->peers != NULL, error);
+        err = privileges_switch_user(config->user, config->peers != NULL, error);
     }
     if (err == BATON_OK) {
-        err = check_state(config, error);
+        err = check_state_directory_writable(config, error);
     }
     if (err == BATON_OK) {
-        daemon_config_drop(daemon->config);
+        daemon_config_unref(daemon->config);
         daemon->config = NULL;
         err = daemon_config_load(&daemon->setup, &daemon->config, error);
     }
     return err;
 }
 
-static enum baton_err check_owner(
-    const struct config *config, const char *path, const char *folder, struct baton_error *error)
+static enum baton_err check_path_owned_by_root(
+    const struct config *config, const char *path, const char *directory, struct baton_error *error)
 {
-    uid_t uid = trust_path_owner(path, TRUST_NO_USER);
+    uid_t uid = trust_find_untrusted_path_owner(path, TRUST_NO_USER);
     struct passwd entry, *found = NULL;
     char buffer[4096], name[64];
 
@@ -112,33 +115,36 @@ static enum baton_err check_owner(
     return baton_fail(
         error, BATON_REFUSED,
         "%s: batond would write as root in %s, which the user %s controls. Add <daemon "
-        "user=\"%s\"/>, or name a folder that belongs to root",
-        config->file, folder, name, name);
+        "user=\"%s\"/>, or choose a directory that belongs to root",
+        config->file, directory, name, name);
 }
 
-/* Making a socket follows no link, so only the way to its folder must be root's. */
-static enum baton_err check_socket_owner(
+/* Checks that root controls the socket's directory. The socket itself needs no check, because
+ * bind() does not follow a symlink. */
+static enum baton_err check_socket_dir_owned_by_root(
     const struct config *config, const char *socket, struct baton_error *error)
 {
-    char *copy = strdup(socket), *folder = dirname(copy);
-    enum baton_err err = check_owner(config, folder, folder, error);
+    char *copy = strdup(socket), *directory = dirname(copy);
+    enum baton_err err = check_path_owned_by_root(config, directory, directory, error);
 
     free(copy);
     return err;
 }
 
-/* A daemon that stays root, its guardian and its steps must not work in another user's folders. */
-static enum baton_err check_root_folders(const struct config *config, struct baton_error *error)
+/* Refuses directories that another user controls if the daemon stays root, because the daemon, its
+ * guardian and its steps write there. */
+static enum baton_err check_directories_owned_by_root(
+    const struct config *config, struct baton_error *error)
 {
-    char *journal = text_format("%s/" JOURNAL_FILE, config->state_directory);
-    enum baton_err err = check_owner(config, journal, config->state_directory, error);
+    char *journal = text_format_alloc("%s/" JOURNAL_FILE, config->state_directory);
+    enum baton_err err = check_path_owned_by_root(config, journal, config->state_directory, error);
 
     free(journal);
     if (err == BATON_OK) {
-        err = check_socket_owner(config, config->control_socket, error);
+        err = check_socket_dir_owned_by_root(config, config->control_socket, error);
     }
     if (err == BATON_OK && config->peers != NULL) {
-        err = check_socket_owner(config, config->peers->guardian_socket, error);
+        err = check_socket_dir_owned_by_root(config, config->peers->guardian_socket, error);
     }
     return err;
 }
@@ -149,27 +155,29 @@ enum baton_err drop_root(struct daemon *daemon, struct baton_error *error)
     enum baton_err err = BATON_OK;
 
     if (user != NULL) {
-        err = geteuid() == 0 ? leave_root(daemon, error) : privileges_become(user, false, error);
+        err = geteuid() == 0 ? switch_from_root(daemon, error)
+                             : privileges_switch_user(user, false, error);
     }
     if (err == BATON_OK) {
-        err = check_root_folders(daemon->config->config, error);
+        err = check_directories_owned_by_root(daemon->config->config, error);
     }
     if (err == BATON_OK) {
-        privileges_settle();
-        syscall_filter_load(daemon->unfiltered, sizeof daemon->unfiltered);
+        privileges_forbid_dumps_and_ambient();
+        syscall_filter_load(daemon->filter_error, sizeof daemon->filter_error);
     }
     return err;
 }
 
-void drop_root_log(struct daemon *daemon)
+void log_privileges(struct daemon *daemon)
 {
     char text[256];
 
     privileges_format(text, sizeof text);
     daemon_log(
         daemon, WORLD_INFO, NULL, "%s%s", text,
-        geteuid() == 0 ? "; <daemon user=\"…\"/> in the configuration drops root's rights" : "");
-    if (daemon->unfiltered[0] != '\0') {
-        daemon_log(daemon, WORLD_WARNING, NULL, "%s", daemon->unfiltered);
+        geteuid() == 0 ? "; to drop root privileges, add <daemon user=\"…\"/> to the configuration"
+                       : "");
+    if (daemon->filter_error[0] != '\0') {
+        daemon_log(daemon, WORLD_WARNING, NULL, "%s", daemon->filter_error);
     }
 }

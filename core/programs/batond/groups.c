@@ -1,4 +1,4 @@
-/* The groups that this batond watches: each is added with its policy and its memory, or dropped. */
+/* Adds and removes the groups that this daemon monitors, with their policies and saved state. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "check/loader.h"
@@ -12,19 +12,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GROUP_TURN_MS 4 /* between the first probes of one group and of the next, at the start */
+#define GROUP_STAGGER_MS 4 /* delay between the groups' first probes at startup */
 
-static void on_news(void *arg, const struct controller *controller, const struct group_record *news)
+static void forward_group_event_to_api(
+    void *arg, const struct controller *controller, const struct group_record *record)
 {
     struct daemon *daemon = arg;
 
     if (daemon->control != NULL) {
-        control_news(daemon->control, controller, news);
+        control_dispatch_group_event(daemon->control, controller, record);
     }
 }
 
-/* `baton explore` knows nothing of a shadow. */
-static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *word)
+/* Evaluates one readiness check for a group's controller. In shadow mode the exploration results
+ * are read from the normal state directory, where `baton explore` writes them. */
+static void evaluate_readiness_check(
+    void *arg, enum readiness_fact fact, struct readiness_fact_result *result)
 {
     const struct daemon_group *group = arg;
     const struct config *config = group->config->config;
@@ -33,18 +36,19 @@ static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *
     size_t len;
 
     if (fact < READINESS_ETCD_FACTS) {
-        etcd_health_check(group->daemon->etcd_health, fact, group->site, word);
+        etcd_health_check(group->daemon->etcd_health, fact, group->site, result);
         return;
     }
     if (fact == READINESS_FENCE) {
-        readiness_facts_fence(config, policy, word);
+        readiness_check_fencing_configured(config, policy, result);
         return;
     }
-    if (fact == READINESS_CERTIFICATES) { /* of the newest configuration, as `expiry` is */
+    /* Use the newest configuration, because the certificate expiry checker was built from it. */
+    if (fact == READINESS_CERTIFICATES) {
         const struct config *now = group->daemon->config->config;
         int index = names_find(NAMES_OF(now->group, now->n_groups), group->site->group);
 
-        certificate_expiry_ask(group->daemon->expiry, &now->group[index], word);
+        certificate_expiry_check(group->daemon->expiry, &now->group[index], result);
         return;
     }
     snprintf(state, sizeof state, "%s", config->state_directory);
@@ -52,51 +56,45 @@ static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *
     if (group->daemon->setup.shadow && len > strlen("/shadow")) {
         state[len - strlen("/shadow")] = '\0';
     }
-    readiness_facts_explored(
-        state, config->file, policy, group->site, group->config->read_ms, word);
+    readiness_check_policy_explored(
+        state, config->file, policy, group->site, group->config->read_ms, result);
 }
 
-/* An owner that is configured no more may serve on unseen: the
- * group starts paused, until somebody has looked. */
-enum baton_err daemon_recall(
+/* If the journal names an owner that is no longer configured, the service may still run there
+ * unmonitored. The group then starts paused, until an operator has checked that node. */
+enum baton_err daemon_load_group_state(
     struct daemon *daemon, const struct config_group *group, struct group_memory *memory,
     struct baton_error *error)
 {
     struct site site = {0};
     enum baton_err err;
 
-    config_site(daemon->config->config, group, &site);
+    config_describe_group_for_policy(daemon->config->config, group, &site);
     memory->owner = GROUP_NOBODY;
-    err = journal_recall(daemon->journal, &site, memory, error);
+    err = journal_load_group_state(daemon->journal, &site, memory, error);
     if (err == BATON_INVALID) {
         memory->paused = true;
         snprintf(memory->paused_why, sizeof memory->paused_why, "%s", error->text);
         daemon_log(
             daemon, WORLD_ALERT, group->name,
-            "paused: %s. Make sure that it does not serve, then `baton resume %s`", error->text,
-            group->name);
+            "paused: %s. Make sure that the service is stopped on that node, then run `baton "
+            "resume %s`",
+            error->text, group->name);
         return BATON_OK;
     }
     return err;
-}
-
-/* What can't be read is not known: the check says so. */
-static void recall_drill(
-    struct daemon *daemon, const struct config_group *group, int64_t *drilled_ms)
-{
-    struct baton_error error;
-    char *file = text_format("%s/" JOURNAL_FILE, daemon->config->config->state_directory);
-
-    journal_last_drill(file, group->name, drilled_ms, &error);
-    free(file);
 }
 
 enum baton_err daemon_policy_load(
     struct daemon *daemon, const struct config *config, const struct config_group *group,
     struct daemon_policy *loaded, struct baton_error *error)
 {
+    struct loader_options options;
+
     loaded->site = calloc(1, sizeof *loaded->site);
-    return loader_watched_group(config, group, daemon->world, loaded->site, &loaded->policy, error);
+    options = loader_make_group_options(config, group, daemon->world, loaded->site);
+    options.checks = group->ready_every_ms > 0;
+    return loader_load_policy(&options, &loaded->policy, error);
 }
 
 void daemon_policy_fini(struct daemon_policy *loaded)
@@ -114,39 +112,53 @@ static void append_group(struct daemon *daemon, struct daemon_group *slot)
     daemon->group[count - 1] = slot;
     daemon->controller[count - 1] = slot->controller;
     if (daemon->control != NULL) {
-        control_added(daemon->control, daemon->controller);
+        control_add_controller(daemon->control, daemon->controller);
     }
 }
 
-void daemon_add_loaded(
+void daemon_add_loaded_group(
     struct daemon *daemon, const struct config_group *group, const struct group_memory *memory,
     struct daemon_policy *loaded)
 {
+    const struct config *config = daemon->config->config;
     struct controller_setup setup = {
         .policy = loaded->policy,
         .memory = *memory,
         .world = daemon->world,
         .shadow = daemon->setup.shadow,
         .ready_every_ms = group->ready_every_ms,
-        .fact = on_fact,
+        .fact = evaluate_readiness_check,
         .certificates = true,
         .etcd = daemon->etcd_health != NULL,
-        .news = on_news,
-        .news_arg = daemon,
-        .headline = control_headline,
+        .on_record = forward_group_event_to_api,
+        .record_arg = daemon,
+        .headline = control_format_headline,
+        .fencing_tokens = config_uses_fencing_tokens(config, group),
+        .peers = config->peers != NULL,
     };
     struct daemon_group *slot = calloc(1, sizeof *slot);
-    int turn = daemon->n_groups;
+    char *journal = text_format_alloc("%s/" JOURNAL_FILE, config->state_directory);
+    struct baton_error ignored;
+    int position = daemon->n_groups;
 
     *slot = (struct daemon_group){.daemon = daemon, .site = loaded->site};
-    peer_mode_setup(daemon->config->config, group, &setup);
+    if (setup.peers) {
+        setup.self = group->self;
+        setup.machine = live_hash_boot_id_and_netns();
+        setup.times = config->peers->times;
+        setup.peer_consent = config->peers->failsafe;
+        setup.guardian = config->peers->guardian;
+    }
     setup.fact_arg = slot;
-    setup.delay_ms = daemon->control == NULL ? (int64_t)turn * GROUP_TURN_MS : 0;
-    setup.phase = turn * 0.6180339887 - floor(turn * 0.6180339887); /* evenly, however many */
-    recall_drill(daemon, group, &setup.drilled_ms);
+    setup.delay_ms = daemon->control == NULL ? (int64_t)position * GROUP_STAGGER_MS : 0;
+    /* Multiples of the golden ratio spread the probe phases evenly for any number of groups. */
+    setup.phase = position * 0.6180339887 - floor(position * 0.6180339887);
+    /* On error the readiness check reports the time of the last drill as unknown. */
+    journal_get_last_planned_move_time(journal, group->name, &setup.drilled_ms, &ignored);
+    free(journal);
     slot->controller = controller_new(&setup);
     *loaded = (struct daemon_policy){NULL, NULL};
-    slot->config = daemon_config_use(daemon->config);
+    slot->config = daemon_config_ref(daemon->config);
     append_group(daemon, slot);
 }
 
@@ -158,7 +170,7 @@ enum baton_err daemon_add_group(
     enum baton_err err = daemon_policy_load(daemon, daemon->config->config, group, &loaded, error);
 
     if (err == BATON_OK) {
-        daemon_add_loaded(daemon, group, memory, &loaded);
+        daemon_add_loaded_group(daemon, group, memory, &loaded);
     }
     daemon_policy_fini(&loaded);
     return err;
@@ -174,21 +186,21 @@ int daemon_find_group(const struct daemon *daemon, const char *name)
     return -1;
 }
 
-void daemon_drop_group(struct daemon *daemon, int index)
+void daemon_remove_group(struct daemon *daemon, int index)
 {
     struct daemon_group *slot = daemon->group[index];
-    size_t behind = (size_t)(--daemon->n_groups - index);
+    size_t n_after = (size_t)(--daemon->n_groups - index);
 
     memmove(
-        daemon->group + index, daemon->group + index + 1, behind * sizeof(struct daemon_group *));
+        daemon->group + index, daemon->group + index + 1, n_after * sizeof(struct daemon_group *));
     memmove(
         daemon->controller + index, daemon->controller + index + 1,
-        behind * sizeof(struct controller *));
+        n_after * sizeof(struct controller *));
     if (daemon->control != NULL) {
-        control_removed(daemon->control, slot->controller);
+        control_remove_controller(daemon->control, slot->controller);
     }
     controller_free(slot->controller);
-    daemon_config_drop(slot->config);
+    daemon_config_unref(slot->config);
     free(slot->site);
     free(slot);
 }
@@ -196,11 +208,11 @@ void daemon_drop_group(struct daemon *daemon, int index)
 enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *error)
 {
     const struct config *config = daemon->config->config;
-    enum baton_err err = check_groups_differ(config, error);
+    enum baton_err err = check_groups_differ_in_resources(config, error);
     int i;
 
     if (config->pool != NULL && !daemon->setup.shadow) {
-        pool_mode_new(daemon);
+        controller_pool_mode_new(daemon);
         return BATON_OK;
     }
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
@@ -212,13 +224,14 @@ enum baton_err daemon_start_groups(struct daemon *daemon, struct baton_error *er
                 "not watched: its failoverConfig.xml says IsEnabled = False");
             continue;
         }
-        if (!config_is_ours(config, &config->group[i])) {
+        if (!config_is_group_managed(config, &config->group[i])) {
             daemon_log(
                 daemon, WORLD_INFO, config->group[i].name,
-                "not watched: %s is not one of its nodes", config->peers->self);
+                "batond does not manage the group: %s is not one of its nodes",
+                config->peers->self);
             continue;
         }
-        err = daemon_recall(daemon, &config->group[i], &memory, error);
+        err = daemon_load_group_state(daemon, &config->group[i], &memory, error);
         if (err == BATON_OK) {
             err = daemon_add_group(daemon, &config->group[i], &memory, error);
         }

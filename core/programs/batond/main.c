@@ -1,6 +1,6 @@
-/* batond: arguments, the process's own limits, and the way in. */
+/* Entry point of batond: parses options, sets process limits, and runs the daemon or a check. */
 #include "programs/batond/check.h"
-#include "programs/batond/daemon.h"
+#include "programs/batond/internal.h"
 
 #include <errno.h>
 #include <getopt.h>
@@ -22,24 +22,21 @@ enum {
 #define DESCRIPTORS_MIN 4096
 
 static const char usage[] =
-    "usage: batond --config FILE [--node NAME] [--shadow] [--check]\n"
-    "\n"
-    "Keeps one service alive on exactly one of several servers.\n"
-    "\n"
-    "  -c, --config FILE   the configuration\n"
-    "      --node NAME     with <peers>: which of the nodes this is, if the file does not say\n"
-    "                      so and the machine has another name\n"
-    "      --shadow        take no action: watch, and say what it would do\n"
-    "      --check         load it and all its policies, play single faults in a simulated\n"
-    "                      world for some seconds, say what is wrong, and end\n"
-    "  -V, --version       print the version and end\n"
-    "  -h, --help          print this and end\n"
-    "\n"
-    "It stays in the foreground and ends on SIGTERM; the service stays where it is.\n"
-    "With <peers>, the guardian stops it unless batond is back within the lease.\n"
-    "SIGHUP loads the configuration and its policies anew. See batond(8), baton(1).\n";
+    "usage: batond --config FILE [--node NAME] [--shadow] [--check]\n\n"
+    "Keeps a service running on exactly one of several servers.\n\n"
+    "  -c, --config FILE   the configuration file\n"
+    "      --node NAME     with <peers>: the name of this node, if the file does not\n"
+    "                      set it and the host name is different\n"
+    "      --shadow        only monitor, and log the actions that batond would take\n"
+    "      --check         load the configuration and its policies, simulate single\n"
+    "                      faults for some seconds, report problems, and exit\n"
+    "  -V, --version       print the version and exit\n"
+    "  -h, --help          print this help and exit\n\n"
+    "batond runs in the foreground and exits on SIGTERM; the service keeps running.\n"
+    "With <peers>, the guardian stops the service unless batond is back in time.\n"
+    "SIGHUP reloads the configuration and its policies. See batond(8), baton(1).\n";
 
-static void prepare_process(void)
+static void set_umask_sigpipe_and_fd_limit(void)
 {
     struct rlimit limit;
 
@@ -51,40 +48,41 @@ static void prepare_process(void)
     }
 }
 
-static int daemon_fail(const struct baton_error *error)
+static int report_error(const struct baton_error *error)
 {
     fprintf(stderr, "batond: %s\n", error->text);
     return REFUSED;
 }
 
-static void on_term(int number)
+static void kill_process_group_on_sigterm(int number)
 {
     (void)number;
-    kill(0, SIGKILL); /* the explorer's workers too: this process leads a group of its own */
+    kill(0, SIGKILL); /* kill the whole process group, including the explorer's workers */
 }
 
-/* A daemon waits for this in its loop: end with it, and leave nothing. */
-static void follow_daemon(pid_t daemon)
+/* Makes the check process and its workers exit when the daemon that started the check dies. */
+static void exit_with_parent(pid_t daemon)
 {
     if (getpgrp() == getpid()) {
-        signal(SIGTERM, on_term);
+        signal(SIGTERM, kill_process_group_on_sigterm);
         prctl(PR_SET_PDEATHSIG, SIGTERM);
-        if (getppid() != daemon) { /* it has died before */
+        if (getppid() != daemon) { /* the daemon died before prctl() */
             raise(SIGTERM);
         }
     }
 }
 
-static int daemon_check(const struct daemon_setup *setup, pid_t daemon)
+static int run_configuration_check(const struct daemon_setup *setup, pid_t daemon)
 {
     struct baton_error error = {0};
 
     if (daemon > 0) {
-        program_invocation_short_name = (char *)"batond"; /* it was started as /proc/self/fd/0 */
-        follow_daemon(daemon);
+        /* Fix the program name: a reload starts this check process as /proc/self/fd/0. */
+        program_invocation_short_name = (char *)"batond";
+        exit_with_parent(daemon);
     }
-    if (check_run(setup->config_file, setup->node, daemon > 0, &error) != BATON_OK) {
-        return daemon_fail(&error);
+    if (check_configuration(setup->config_file, setup->node, daemon > 0, &error) != BATON_OK) {
+        return report_error(&error);
     }
     if (daemon == 0) {
         printf("%s: good\n", setup->config_file);
@@ -95,15 +93,8 @@ static int daemon_check(const struct daemon_setup *setup, pid_t daemon)
 static int run_daemon(const struct daemon_setup *setup)
 {
     struct baton_error error = {0};
-    struct daemon *daemon = NULL;
-    enum baton_err err;
 
-    if (daemon_new(setup, &daemon, &error) != BATON_OK) {
-        return daemon_fail(&error);
-    }
-    err = daemon_run(daemon, &error);
-    daemon_free(daemon);
-    return err == BATON_OK ? DONE : daemon_fail(&error);
+    return daemon_run(setup, &error) == BATON_OK ? DONE : report_error(&error);
 }
 
 int main(int argc, char **argv)
@@ -120,7 +111,7 @@ int main(int argc, char **argv)
     };
     struct daemon_setup setup = {0};
     bool only_check = false;
-    pid_t daemon = 0; /* that has itself checked */
+    pid_t daemon = 0; /* PID of the daemon that started this check; 0: none */
     int option;
 
     while ((option = getopt_long(argc, argv, "c:Vh", options, NULL)) != -1) {
@@ -137,7 +128,7 @@ int main(int argc, char **argv)
         case 'k':
             only_check = true;
             break;
-        case 'r': /* for the daemon's own use, see reload_trial.c */
+        case 'r': /* internal option: this is a configuration check for a daemon's reload */
             daemon = (pid_t)strtol(optarg, NULL, 10);
             break;
         case 'V':
@@ -153,12 +144,12 @@ int main(int argc, char **argv)
     }
     if (setup.config_file == NULL || optind != argc) {
         fputs(
-            setup.config_file == NULL ? "batond: which configuration? Name it with --config FILE\n"
+            setup.config_file == NULL ? "batond: no configuration file given; use --config FILE\n"
                                       : "batond: only options are allowed, no other arguments\n",
             stderr);
         fputs("Try `batond --help`.\n", stderr);
         return USAGE;
     }
-    prepare_process();
-    return only_check ? daemon_check(&setup, daemon) : run_daemon(&setup);
+    set_umask_sigpipe_and_fd_limit();
+    return only_check ? run_configuration_check(&setup, daemon) : run_daemon(&setup);
 }

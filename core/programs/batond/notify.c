@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-void notify_send(const char *state)
+void notify_systemd(const char *state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const char *path = getenv("NOTIFY_SOCKET");
@@ -22,7 +22,7 @@ void notify_send(const char *state)
         return;
     }
     memcpy(address.sun_path, path, len);
-    if (address.sun_path[0] == '@') { /* the abstract namespace */
+    if (address.sun_path[0] == '@') { /* '@' denotes a socket in the abstract namespace */
         address.sun_path[0] = '\0';
     }
     fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -36,7 +36,7 @@ void notify_send(const char *state)
     close(fd);
 }
 
-void notify_reloading(void)
+void notify_systemd_reloading(void)
 {
     struct timespec now;
     char state[80];
@@ -45,10 +45,10 @@ void notify_reloading(void)
     snprintf(
         state, sizeof state, "RELOADING=1\nMONOTONIC_USEC=%lld",
         (long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
-    notify_send(state);
+    notify_systemd(state);
 }
 
-int64_t notify_watchdog_us(void)
+int64_t systemd_watchdog_timeout_us(void)
 {
     const char *usec = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
     char *end;

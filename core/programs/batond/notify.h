@@ -1,20 +1,18 @@
-/* Telling systemd how the daemon is: sd_notify(3)'s protocol, one datagram each.
+/* Reports the daemon's state to systemd with the sd_notify(3) protocol, one datagram per message.
  *
- * Where NOTIFY_SOCKET is not set, all of this does nothing.
- */
+ * These functions do nothing if NOTIFY_SOCKET is not set. */
 #ifndef BATON_PROGRAMS_BATOND_NOTIFY_H
 #define BATON_PROGRAMS_BATOND_NOTIFY_H
 
 #include <stdint.h>
 
-/* `state` as sd_notify(3) names it: "READY=1", "STOPPING=1", "WATCHDOG=1" … Never blocks;
- * what can't be sent is lost. */
-void notify_send(const char *state);
+/* Sends an sd_notify(3) state such as "READY=1". Never blocks; errors are ignored. */
+void notify_systemd(const char *state);
 
-/* "RELOADING=1" with the monotonic time that systemd wants to see with it. */
-void notify_reloading(void);
+/* Sends "RELOADING=1" with the monotonic timestamp that systemd requires. */
+void notify_systemd_reloading(void);
 
-/* Microseconds between two signs of life that systemd waits for, 0 for none. */
-int64_t notify_watchdog_us(void);
+/* Returns systemd's watchdog timeout in microseconds, or 0 if that watchdog is disabled. */
+int64_t systemd_watchdog_timeout_us(void);
 
 #endif

@@ -1,5 +1,5 @@
-/* Groups that are shared with other controllers: those that the pool says are this one's are
- * watched, each from where the last one left it. */
+/* Controller pool mode: monitors the groups that are assigned to this controller, each starting
+ * from the state that its previous controller saved. */
 #include "base/memory.h"
 #include "engine/pool/pool.h"
 #include "programs/batond/internal.h"
@@ -9,75 +9,76 @@
 
 struct pool_mode {
     struct daemon *daemon;
-    struct pool *pool;
     int n_groups;
     struct site *group;
-    const struct config_group **config; /* the same */
-    bool ends;
+    const struct config_group **config; /* configuration of each entry of `group` */
+    bool shutting_down;
 };
 
-static int shared_find(const struct pool_mode *shared, int group)
+static int find_daemon_group(const struct pool_mode *shared, int group)
 {
     return daemon_find_group(shared->daemon, shared->group[group].group);
 }
 
-/* What the store has kept counts. Only the numbers of records go on from the journal here, too: its
- * owner is an old one, and may be configured no more. */
-static enum baton_err merge(
+/* Determines the initial state of an acquired group. If etcd has a state (`known`), only the record
+ * counters are merged in from the local journal: the journal's owner is outdated, and may no longer
+ * be configured. */
+static enum baton_err load_acquired_group_state(
     struct pool_mode *shared, int group, bool known, struct group_memory *memory,
     struct baton_error *error)
 {
-    const struct site *what = &shared->group[group];
+    const struct site *site = &shared->group[group];
     struct group_memory own;
     enum baton_err err;
 
     if (!known) {
-        return daemon_recall(shared->daemon, shared->config[group], memory, error);
+        return daemon_load_group_state(shared->daemon, shared->config[group], memory, error);
     }
-    err = journal_recall(shared->daemon->journal, what, &own, error);
+    err = journal_load_group_state(shared->daemon->journal, site, &own, error);
     if (err != BATON_OK && err != BATON_INVALID) {
         return err;
     }
-    pool_go_on_from(memory, &own);
+    pool_keep_highest_record_and_move_id(memory, &own);
     memory_free(own.start_record);
     return BATON_OK;
 }
 
-static void on_took(void *arg, int group, bool known, struct group_memory *memory)
+static void on_group_acquired(void *arg, int group, bool known, struct group_memory *memory)
 {
     struct pool_mode *shared = arg;
     struct baton_error error;
 
-    if (merge(shared, group, known, memory, &error) != BATON_OK ||
+    if (load_acquired_group_state(shared, group, known, memory, &error) != BATON_OK ||
         daemon_add_group(shared->daemon, shared->config[group], memory, &error) != BATON_OK) {
         daemon_log(
             shared->daemon, WORLD_ALERT, shared->group[group].group,
-            "not watched: %s; then start this controller again", error.text);
-        return;
+            "batond can't manage the group: %s; fix this, then restart this controller",
+            error.text);
     }
 }
 
-static void on_lost(void *arg, int group, const char *why)
+static void on_group_lost_by_controller(void *arg, int group, const char *why)
 {
     const struct pool_mode *shared = arg;
-    int index = shared_find(shared, group);
+    int index = find_daemon_group(shared, group);
 
     (void)why;
     if (index >= 0) {
-        daemon_drop_group(shared->daemon, index);
+        daemon_remove_group(shared->daemon, index);
     }
 }
 
-static bool is_busy(void *arg, int group)
+static bool is_group_busy(void *arg, int group)
 {
     const struct pool_mode *shared = arg;
-    int index = shared_find(shared, group);
+    int index = find_daemon_group(shared, group);
 
     return index >= 0 && controller_is_busy(shared->daemon->controller[index]);
 }
 
-/* The pool knows a group by its index, so each keeps its place, and new ones come last. */
-static void shared_describe(struct pool_mode *shared, const struct config *config)
+/* Rebuilds the list of shared groups from `config`. The pool identifies a group by its index, so
+ * existing groups keep their positions and new groups are appended. */
+static void update_group_list(struct pool_mode *shared, const struct config *config)
 {
     struct site *before = shared->group;
     int n_before = shared->n_groups;
@@ -96,19 +97,19 @@ static void shared_describe(struct pool_mode *shared, const struct config *confi
             place++;
         }
         place = place < n_before ? place : shared->n_groups++;
-        config_site(config, group, &shared->group[place]);
+        config_describe_group_for_policy(config, group, &shared->group[place]);
         shared->config[place] = group;
     }
     free(before);
 }
 
-void pool_mode_reload(struct pool_mode *shared, const struct config *config)
+void controller_pool_mode_reload(struct pool_mode *shared, const struct config *config)
 {
-    shared_describe(shared, config);
-    pool_grow(shared->pool, shared->group, shared->n_groups);
+    update_group_list(shared, config);
+    controller_pool_add_groups(shared->daemon->pool, shared->group, shared->n_groups);
 }
 
-void pool_mode_new(struct daemon *daemon)
+void controller_pool_mode_new(struct daemon *daemon)
 {
     const struct config *config = daemon->config->config;
     struct pool_mode *shared = daemon->shared = calloc(1, sizeof *shared);
@@ -118,53 +119,47 @@ void pool_mode_new(struct daemon *daemon)
         .ttl_ms = config->pool->ttl_ms,
         .renew_ms = config->pool->renew_ms,
         .stop_ms = CONFIG_POOL_STOP_MS + CONFIG_POOL_MARGIN_MS,
-        .took = on_took,
-        .lost = on_lost,
-        .busy = is_busy,
+        .on_acquired = on_group_acquired,
+        .lost = on_group_lost_by_controller,
+        .busy = is_group_busy,
         .arg = shared,
     };
 
     shared->daemon = daemon;
-    shared_describe(shared, config);
+    update_group_list(shared, config);
     setup.n_groups = shared->n_groups;
     setup.group = shared->group;
-    shared->pool = pool_new(&setup);
-    daemon->world = pool_world(shared->pool);
+    daemon->pool = controller_pool_new(&setup);
+    daemon->world = controller_pool_io_interface(daemon->pool);
     daemon_log(
-        daemon, WORLD_INFO, NULL, "this is %s, one of several controllers; %d group(s) to share",
+        daemon, WORLD_INFO, NULL,
+        "this is %s, one of several controllers that divide %d group(s) among them",
         config->pool->self, shared->n_groups);
 }
 
-void pool_mode_free(struct pool_mode *shared)
+void controller_pool_mode_free(struct pool_mode *shared)
 {
     if (shared == NULL) {
         return;
     }
-    if (shared->pool != NULL) {
-        shared->daemon->world = shared->daemon->live;
-    }
-    pool_free(shared->pool);
+    shared->daemon->world = shared->daemon->live;
+    controller_pool_free(shared->daemon->pool);
     free(shared->group);
     free((void *)shared->config);
     free(shared);
 }
 
-const struct pool *pool_mode_pool(const struct pool_mode *shared)
-{
-    return shared->pool;
-}
-
-static void on_shared_ended(void *arg)
+static void on_controller_pool_shut_down(void *arg)
 {
     event_base_loopbreak(((struct daemon *)arg)->base);
 }
 
-void pool_mode_end(struct pool_mode *shared)
+void controller_pool_mode_shut_down(struct pool_mode *shared)
 {
-    if (shared->ends) { /* told twice: whoever does so will not wait for the store */
-        on_shared_ended(shared->daemon);
+    if (shared->shutting_down) { /* second signal: exit without waiting for etcd */
+        on_controller_pool_shut_down(shared->daemon);
         return;
     }
-    shared->ends = true;
-    pool_end(shared->pool, on_shared_ended, shared->daemon);
+    shared->shutting_down = true;
+    controller_pool_shut_down(shared->daemon->pool, on_controller_pool_shut_down, shared->daemon);
 }

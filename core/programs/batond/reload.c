@@ -1,8 +1,8 @@
-/* Another configuration: its old groups keep their state, and new ones are watched from now on.
+/* Applies a new configuration. Existing groups keep their state, and new groups are added.
  *
- * If some groups are new or changed, the others are left alone: their probes, timers and counts of
- * remediations go on. If none is, all are loaded anew, because the administrator has mended
- * something else and wants it tried. */
+ * If some groups are new or changed, the others are skipped: their probes, timers and remediation
+ * counts continue. If none has changed, all are reloaded, because the administrator has probably
+ * fixed something else and wants a retry. */
 #include "base/memory.h"
 #include "check/policy_trial.h"
 #include "programs/batond/check.h"
@@ -12,16 +12,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What one group of the new configuration gets. */
-struct fresh {
-    struct daemon_policy loaded; /* NULL, both: it is not needed here, or was taken */
-    struct daemon_group *slot;   /* NULL: the group is not watched here yet */
-    struct group_memory *memory; /* NULL, or the group is new and is to be watched with this */
-    bool changed;                /* or new */
+/* The prepared update for one group of the new configuration. */
+struct group_update {
+    struct daemon_policy loaded; /* the new policy; empty if not needed, or already applied */
+    struct daemon_group *slot;   /* NULL if this daemon does not monitor the group yet */
+    struct group_memory *memory; /* initial state of a new group; otherwise NULL */
+    bool changed;                /* the group is new or has changed */
 };
 
-/* Is this what was checked? An editor may have written in between. */
-static enum baton_err check_digest(
+/* Verifies that the loaded policy is the one that was checked; the files may have been edited. */
+static enum baton_err check_policy_unchanged_since_test(
     const struct config_group *group, const struct daemon_policy *loaded, const char *checked,
     struct baton_error *error)
 {
@@ -29,7 +29,7 @@ static enum baton_err check_digest(
 
     snprintf(
         line, sizeof line, CHECK_DIGEST,
-        (unsigned long long)policy_trial_digest(loaded->policy, loaded->site));
+        (unsigned long long)hash_policy_and_config(loaded->policy, loaded->site));
     if (strstr(checked, line) == NULL) {
         return baton_fail(
             error, BATON_REFUSED,
@@ -39,195 +39,205 @@ static enum baton_err check_digest(
     return BATON_OK;
 }
 
-/* The secret that a new group brings does not change the other groups. */
-static uint64_t digest_without_secrets(const struct policy *policy, const struct site *site)
+/* Returns the policy's hash without the secrets, so that a new group's secret does not make the
+ * other groups count as changed. */
+static uint64_t hash_policy_without_secrets(const struct policy *policy, const struct site *site)
 {
     struct site bare = *site;
 
     bare.n_secrets = 0;
-    return policy_trial_digest(policy, &bare);
+    return hash_policy_and_config(policy, &bare);
 }
 
-static bool has_other_policy(const struct fresh *fresh)
+static bool has_policy_changed(const struct group_update *update)
 {
-    return digest_without_secrets(fresh->loaded.policy, fresh->loaded.site) !=
-           digest_without_secrets(controller_policy(fresh->slot->controller), fresh->slot->site);
+    return hash_policy_without_secrets(update->loaded.policy, update->loaded.site) !=
+           hash_policy_without_secrets(
+               controller_policy(update->slot->controller), update->slot->site);
 }
 
-/* All that can fail for one group is done here, before anything is taken. */
-static enum baton_err prepare(
+/* Runs all steps of a group's reload that can fail, before any change is applied. */
+static enum baton_err prepare_group_update(
     struct daemon *daemon, const struct config *config, const struct config_group *wanted,
-    const char *checked, struct fresh *fresh, struct baton_error *error)
+    const char *checked, struct group_update *update, struct baton_error *error)
 {
-    const struct config_group *was = reload_find_group(daemon->config->config, wanted->name);
+    const struct config_group *was =
+        reload_find_managed_group(daemon->config->config, wanted->name);
     int index = daemon_find_group(daemon, wanted->name);
     enum baton_err err;
 
-    fresh->slot = index >= 0 ? daemon->group[index] : NULL;
-    fresh->changed = was == NULL || was->text_hash != wanted->text_hash;
-    if (daemon->shared != NULL && fresh->slot == NULL && !fresh->changed) {
-        return BATON_OK; /* To load the others' thousands of policies could cost the lease. */
+    update->slot = index >= 0 ? daemon->group[index] : NULL;
+    update->changed = was == NULL || was->text_hash != wanted->text_hash;
+    if (daemon->shared != NULL && update->slot == NULL && !update->changed) {
+        /* Loading thousands of other controllers' policies could make the lease expire. */
+        return BATON_OK;
     }
-    err = daemon_policy_load(daemon, config, wanted, &fresh->loaded, error);
+    err = daemon_policy_load(daemon, config, wanted, &update->loaded, error);
     if (err == BATON_OK) {
-        err = check_digest(wanted, &fresh->loaded, checked, error);
+        err = check_policy_unchanged_since_test(wanted, &update->loaded, checked, error);
     }
     if (err != BATON_OK) {
         return err;
     }
-    if (fresh->slot != NULL) {
-        fresh->changed = fresh->changed || has_other_policy(fresh);
+    if (update->slot != NULL) {
+        update->changed = update->changed || has_policy_changed(update);
         return BATON_OK;
     }
     if (daemon->shared == NULL) {
-        fresh->memory = calloc(1, sizeof *fresh->memory);
-        return daemon_recall(daemon, wanted, fresh->memory, error);
+        update->memory = calloc(1, sizeof *update->memory);
+        return daemon_load_group_state(daemon, wanted, update->memory, error);
     }
-    return was != NULL ? reload_check_elsewhere(wanted, was, error) : BATON_OK;
+    return was != NULL ? reload_check_node_machines_same(wanted, was, error) : BATON_OK;
 }
 
-/* What was known of the old machine does not hold for the new one: it was seen out. */
-static void take_machines(
+/* Applies the new addresses of a group's nodes. A node that now names another machine is confirmed
+ * stopped: reload_check_changes_allowed has verified that the old machine ran no service. */
+static void apply_new_node_addresses(
     struct controller *controller, const struct config_group *was,
     const struct config_group *wanted, const struct site *site)
 {
     int i;
 
     for (i = 0; i < controller_group(controller)->n_nodes; i++) {
-        controller_set_endpoint(controller, i, site);
+        controller_update_node_endpoint(controller, i, site);
         if (controller_group(controller)->peers == NULL &&
             !controller_group(controller)->node[i].stranger &&
             config_node_endpoint_hash(&was->node[i]) !=
                 config_node_endpoint_hash(&wanted->node[i])) {
-            controller_command(
+            controller_run_operator_command(
                 controller, GROUP_CMD_CONFIRM_STOPPED, i, false, "the reload",
-                "the configuration names another machine, and the old one was seen stopped", NULL);
+                "the node's address now names another machine, and the old one was confirmed "
+                "stopped",
+                NULL);
         }
     }
 }
 
-static enum baton_err take_policy(
-    struct daemon_config *config, const struct config_group *wanted, struct fresh *fresh,
+static enum baton_err apply_policy(
+    struct daemon_config *config, const struct config_group *wanted, struct group_update *update,
     struct baton_error *error)
 {
-    struct daemon_group *group = fresh->slot;
-    enum baton_err err = controller_reload(group->controller, fresh->loaded.policy, error);
+    struct daemon_group *group = update->slot;
+    enum baton_err err = controller_reload(group->controller, update->loaded.policy, error);
 
     if (err != BATON_OK) {
         return err;
     }
-    take_machines(
-        group->controller, reload_find_group(group->config->config, wanted->name), wanted,
-        fresh->loaded.site);
+    apply_new_node_addresses(
+        group->controller, reload_find_managed_group(group->config->config, wanted->name), wanted,
+        update->loaded.site);
     free(group->site);
-    group->site = fresh->loaded.site;
-    fresh->loaded = (struct daemon_policy){NULL, NULL};
-    daemon_config_drop(group->config);
-    group->config = daemon_config_use(config);
-    controller_ready_every(group->controller, wanted->ready_every_ms);
+    group->site = update->loaded.site;
+    update->loaded = (struct daemon_policy){NULL, NULL};
+    daemon_config_unref(group->config);
+    group->config = daemon_config_ref(config);
+    controller_set_readiness_period(group->controller, wanted->ready_every_ms);
     return BATON_OK;
 }
 
-/* Only a reload ends the hold of a broken policy, and readiness looks at the folder of hooks. */
-static bool may_skip(const struct fresh *fresh, const struct config *config)
+/* True if the reload may skip the group. A group that a broken policy blocks needs the reload, and
+ * so does a change of the hooks directory, which the readiness check inspects. */
+static bool can_skip_group(const struct group_update *update, const struct config *config)
 {
-    return !fresh->changed &&
-           controller_group(fresh->slot->controller)->blocked != GROUP_BLOCKED_POLICY &&
-           strcmp(fresh->slot->config->config->hooks_directory, config->hooks_directory) == 0;
+    return !update->changed &&
+           controller_group(update->slot->controller)->blocked != GROUP_BLOCKED_POLICY &&
+           strcmp(update->slot->config->config->hooks_directory, config->hooks_directory) == 0;
 }
 
-/* The new policies, one group after the other. What could refuse was asked before. */
-static enum baton_err take_policies(
-    struct daemon_config *config, struct fresh *fresh, struct baton_error *error)
+/* Applies the new policies group by group. All reasons for a refusal were checked before. */
+static enum baton_err apply_policies(
+    struct daemon_config *config, struct group_update *update, struct baton_error *error)
 {
     int n_groups = config->config->n_groups, i;
     enum baton_err err = BATON_OK;
     bool some_changed = false;
 
     for (i = 0; i < n_groups; i++) {
-        some_changed = some_changed || fresh[i].changed;
+        some_changed = some_changed || update[i].changed;
     }
     for (i = 0; i < n_groups && err == BATON_OK; i++) {
-        if (fresh[i].slot == NULL) {
+        if (update[i].slot == NULL) {
             continue;
         }
-        fresh[i].slot->skipped = some_changed && may_skip(&fresh[i], config->config);
-        if (!fresh[i].slot->skipped) {
-            err = take_policy(config, &config->config->group[i], &fresh[i], error);
+        update[i].slot->skipped = some_changed && can_skip_group(&update[i], config->config);
+        if (!update[i].slot->skipped) {
+            err = apply_policy(config, &config->config->group[i], &update[i], error);
         }
     }
     return err;
 }
 
-static void take_config(struct daemon *daemon, struct daemon_config *config)
+static void apply_config(struct daemon *daemon, struct daemon_config *config)
 {
     live_set_config(daemon->live, config->config);
-    control_configure(daemon->control, &config->config->api);
+    control_reload_tokens_and_api(daemon->control, &config->config->api);
     certificate_expiry_free(daemon->expiry);
     daemon->expiry =
         certificate_expiry_new(config->config, config->config->state_directory, daemon->live);
     if (daemon->shared != NULL) {
-        pool_mode_reload(daemon->shared, config->config);
+        controller_pool_mode_reload(daemon->shared, config->config);
     }
-    daemon_config_drop(daemon->config);
-    daemon->config = daemon_config_use(config);
+    daemon_config_unref(daemon->config);
+    daemon->config = daemon_config_ref(config);
 }
 
-/* These come last, because the world and the guardian must know their nodes and stops. */
-static void take_new_groups(struct daemon *daemon, struct fresh *fresh)
+/* Adds the new groups. This runs last, because the I/O layer and the guardian must already have
+ * their nodes and stop commands. */
+static void add_new_groups(struct daemon *daemon, struct group_update *update)
 {
     const struct config *config = daemon->config->config;
 
     for (int i = 0; i < config->n_groups; i++) {
         const struct config_group *group = &config->group[i];
 
-        if (fresh[i].memory == NULL) {
+        if (update[i].memory == NULL) {
             continue;
         }
-        daemon_add_loaded(daemon, group, fresh[i].memory, &fresh[i].loaded);
+        daemon_add_loaded_group(daemon, group, update[i].memory, &update[i].loaded);
         daemon_log(daemon, WORLD_INFO, group->name, "new group, from %s", group->file);
     }
 }
 
-enum baton_err reload_take(struct daemon *daemon, const char *checked, struct baton_error *error)
+enum baton_err reload_apply(struct daemon *daemon, const char *checked, struct baton_error *error)
 {
-    struct daemon_config *held = NULL;
-    enum baton_err err = daemon_config_load(&daemon->setup, &held, error);
+    struct daemon_config *new_config = NULL;
+    enum baton_err err = daemon_config_load(&daemon->setup, &new_config, error);
     const struct config *config;
-    struct fresh *fresh;
+    struct group_update *update;
     int i;
 
     if (err != BATON_OK) {
         return err;
     }
-    config = held->config;
-    fresh = calloc((size_t)config->n_groups, sizeof *fresh);
-    err = reload_check(daemon, config, error);
+    config = new_config->config;
+    update = calloc((size_t)config->n_groups, sizeof *update);
+    err = reload_check_changes_allowed(daemon, config, error);
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
-        if (config_is_ours(config, &config->group[i])) {
-            err = prepare(daemon, config, &config->group[i], checked, &fresh[i], error);
+        if (config_is_group_managed(config, &config->group[i])) {
+            err =
+                prepare_group_update(daemon, config, &config->group[i], checked, &update[i], error);
         }
     }
     if (err == BATON_OK) {
-        err = take_policies(held, fresh, error);
+        err = apply_policies(new_config, update, error);
     }
     if (err == BATON_OK) {
-        take_config(daemon, held);
-        take_new_groups(daemon, fresh);
+        apply_config(daemon, new_config);
+        add_new_groups(daemon, update);
     }
     for (i = 0; i < config->n_groups; i++) {
-        daemon_policy_fini(&fresh[i].loaded);
-        if (fresh[i].memory != NULL) {
-            memory_free(fresh[i].memory->start_record);
+        daemon_policy_fini(&update[i].loaded);
+        if (update[i].memory != NULL) {
+            memory_free(update[i].memory->start_record);
         }
-        free(fresh[i].memory);
+        free(update[i].memory);
     }
-    free(fresh);
-    daemon_config_drop(held);
+    free(update);
+    daemon_config_unref(new_config);
     return err;
 }
 
-bool reload_skipped(void *daemon, int index)
+bool reload_was_group_skipped(void *daemon, int index)
 {
     return ((const struct daemon *)daemon)->group[index]->skipped;
 }

@@ -1,36 +1,72 @@
-/* What a reload refuses: changes after which a service might run on unseen, or that take a restart.
- */
+/* Refuses a reload that needs a restart, or that could leave a service running unmonitored. */
 #include "programs/batond/internal.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-const struct config_group *reload_find_group(const struct config *config, const char *name)
+const struct config_group *reload_find_managed_group(const struct config *config, const char *name)
 {
     int i;
 
     for (i = 0; i < config->n_groups; i++) {
-        if (config_is_ours(config, &config->group[i]) && strcmp(config->group[i].name, name) == 0) {
+        if (config_is_group_managed(config, &config->group[i]) &&
+            strcmp(config->group[i].name, name) == 0) {
             return &config->group[i];
         }
     }
     return NULL;
 }
 
-enum baton_err reload_may(const struct daemon *daemon, struct baton_error *error)
-{
-    enum baton_err err = BATON_OK;
-    int i;
-
-    for (i = 0; i < daemon->n_groups && err == BATON_OK; i++) {
-        err = group_may_reload(controller_group(daemon->controller[i]), error);
-    }
-    return err;
-}
-
-static bool same(const char *a, const char *b)
+static bool strings_equal(const char *a, const char *b)
 {
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+static bool etcd_config_equal(const struct config_etcd *a, const struct config_etcd *b)
+{
+    int i;
+
+    for (i = 0; i < a->n_endpoints && i < b->n_endpoints; i++) {
+        if (!strings_equal(a->endpoint[i], b->endpoint[i])) {
+            return false;
+        }
+    }
+    return a->n_endpoints == b->n_endpoints && strings_equal(a->prefix, b->prefix) &&
+           strings_equal(a->ca_file, b->ca_file) &&
+           strings_equal(a->certificate_file, b->certificate_file) &&
+           strings_equal(a->key_file, b->key_file) && strings_equal(a->user, b->user) &&
+           strings_equal(a->password_secret, b->password_secret);
+}
+
+static bool lease_times_equal(const struct lease_times *a, const struct lease_times *b)
+{
+    return a->ttl_ms == b->ttl_ms && a->renew_ms == b->renew_ms && a->stop_ms == b->stop_ms &&
+           a->guardian_ms == b->guardian_ms && a->watchdog_ms == b->watchdog_ms &&
+           a->margin_ms == b->margin_ms;
+}
+
+static bool peer_mode_config_equal(const struct config_peers *a, const struct config_peers *b)
+{
+    if (a == NULL || b == NULL) {
+        return a == b;
+    }
+    return strings_equal(a->self, b->self) && etcd_config_equal(&a->etcd, &b->etcd) &&
+           lease_times_equal(&a->times, &b->times) && a->guardian == b->guardian &&
+           strings_equal(a->guardian_socket, b->guardian_socket) &&
+           strings_equal(a->watchdog, b->watchdog) && a->failsafe == b->failsafe &&
+           a->failsafe_port == b->failsafe_port && strings_equal(a->failsafe_ca, b->failsafe_ca) &&
+           strings_equal(a->failsafe_certificate, b->failsafe_certificate) &&
+           strings_equal(a->failsafe_key, b->failsafe_key) &&
+           strings_equal(a->health_address, b->health_address) && a->health_port == b->health_port;
+}
+
+static bool controller_pool_config_equal(const struct config_pool *a, const struct config_pool *b)
+{
+    if (a == NULL || b == NULL) {
+        return a == b;
+    }
+    return strings_equal(a->self, b->self) && etcd_config_equal(&a->etcd, &b->etcd) &&
+           a->ttl_ms == b->ttl_ms && a->renew_ms == b->renew_ms;
 }
 
 static bool is_same_machine(const struct config_node *a, const struct config_node *b)
@@ -38,9 +74,10 @@ static bool is_same_machine(const struct config_node *a, const struct config_nod
     return config_node_endpoint_hash(a) == config_node_endpoint_hash(b);
 }
 
-/* Nobody would look at the old machine any more, and a server that serves there would go on. Among
- * peers each Baton looks after its own. */
-static enum baton_err check_machines(
+/* Refuses to point a node at another machine unless the service is confirmed stopped on the old
+ * one, where it would keep running unmonitored. Not needed in peer mode, where each daemon manages
+ * its own machine. */
+static enum baton_err check_replaced_nodes_are_stopped(
     const struct config_group *wanted, const struct config_group *was, const struct group *group,
     struct baton_error *error)
 {
@@ -49,34 +86,34 @@ static enum baton_err check_machines(
     for (i = 0; i < group->n_nodes && group->peers == NULL && !group->shadow; i++) {
         const struct group_node *node = &group->node[i];
 
-        if (group_is_clear(node) || node->stranger ||
+        if (group_is_confirmed_stopped(node) || node->stranger ||
             is_same_machine(&was->node[i], &wanted->node[i])) {
-            continue; /* a stranger's address was wrong */
+            continue; /* `stranger`: the node's old address may have led to the wrong machine */
         }
         if (node->running == GROUP_YES) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "%s:%d: %s now names another machine or another way to reach it, but the old one "
-                "serves and would keep running. Move the service away first (baton failover %s), "
-                "then reload",
+                "%s:%d: %s now names another machine or transport, but the service is running on "
+                "the old machine and would keep running. Move the service away first (baton "
+                "failover %s), then reload",
                 wanted->file, wanted->node[i].line, node->name, group->name);
         }
         return baton_fail(
             error, BATON_REFUSED,
-            "%s:%d: %s now names another machine or another way to reach it, and the old one may "
-            "still serve. When it is switched off: baton confirm-stopped %s %s --reason \"how I "
-            "know\"; then reload",
+            "%s:%d: %s now names another machine or transport, and the service may still run on "
+            "the old machine. Switch that off, run baton confirm-stopped %s %s --reason \"how I "
+            "know\", then reload",
             wanted->file, wanted->node[i].line, node->name, group->name, node->name);
     }
     return BATON_OK;
 }
 
-static bool moves_token(
+static bool has_fencing_token_dir_changed(
     const struct config *config, const struct config_group *wanted, const struct config_group *was,
     int node)
 {
-    char *now = config_token_directory(config, wanted, &wanted->node[node]);
-    char *before = config_token_directory(config, was, &was->node[node]);
+    char *now = config_fencing_token_directory(config, wanted, &wanted->node[node]);
+    char *before = config_fencing_token_directory(config, was, &was->node[node]);
     bool moves = config->peers == NULL && strcmp(now, before) != 0;
 
     free(now);
@@ -84,28 +121,29 @@ static bool moves_token(
     return moves;
 }
 
-/* A node without its fencing token counts as another machine. If another machine is meant, with
- * another default directory, check_machines decides. */
-static enum baton_err check_tokens(
+/* Refuses to move a node's fencing token, because a node without its token is treated as another
+ * machine. If the node really is another machine with another default directory,
+ * check_replaced_nodes_are_stopped decides. */
+static enum baton_err check_fencing_token_dirs_same(
     const struct config *config, const struct config_group *wanted, const struct config_group *was,
     struct baton_error *error)
 {
     for (int i = 0; i < wanted->n_nodes; i++) {
-        if (moves_token(config, wanted, was, i) &&
+        if (has_fencing_token_dir_changed(config, wanted, was, i) &&
             (is_same_machine(&was->node[i], &wanted->node[i]) ||
-             !same(wanted->token_directory, was->token_directory))) {
+             !strings_equal(wanted->token_directory, was->token_directory))) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "%s:%d: group %s: the place of the fencing token on %s has changed "
-                "(<fencing-tokens>); that "
-                "takes a restart, which leaves the service where it is",
+                "%s:%d: group %s: the directory of the fencing token on %s has changed "
+                "(<fencing-tokens>); this requires a restart of batond, which leaves the service "
+                "running",
                 wanted->file, wanted->line, wanted->name, wanted->node[i].name);
         }
     }
     return BATON_OK;
 }
 
-enum baton_err reload_check_elsewhere(
+enum baton_err reload_check_node_machines_same(
     const struct config_group *wanted, const struct config_group *was, struct baton_error *error)
 {
     const char *changed = NULL;
@@ -119,26 +157,26 @@ enum baton_err reload_check_elsewhere(
     }
     return baton_fail(
         error, BATON_REFUSED,
-        "%s:%d: group %s: \"%s\" has changed, and this controller can't see whether the old one "
-        "still serves. Reload the controller that watches the group first (baton status %s names "
-        "it); then restart this one",
+        "%s:%d: group %s: node \"%s\" has changed, and this controller can't see whether the "
+        "service still runs on the old machine. Reload the controller that watches the group first "
+        "(baton status %s names it); then restart this one",
         wanted->file, wanted->line, wanted->name, changed, wanted->name);
 }
 
-/* The group must have the same nodes in the same order, and nothing under way. */
-static enum baton_err check_group(
+/* Checks that the group keeps its nodes and their order, and has no operation in progress. */
+static enum baton_err check_group_can_be_reloaded(
     const struct daemon *daemon, const struct config *config, const struct config_group *was,
     struct baton_error *error)
 {
-    const struct config_group *wanted = reload_find_group(config, was->name);
+    const struct config_group *wanted = reload_find_managed_group(config, was->name);
     int index = daemon_find_group(daemon, was->name), i;
     const struct controller *controller;
     enum baton_err err;
 
     if (wanted == NULL) {
         return baton_fail(
-            error, BATON_REFUSED, "%s: group %s is gone; that takes a restart", was->file,
-            was->name);
+            error, BATON_REFUSED, "%s: group %s was removed; this requires a restart of batond",
+            was->file, was->name);
     }
     for (i = 0; i < was->n_nodes && i < wanted->n_nodes; i++) {
         if (strcmp(was->node[i].name, wanted->node[i].name) != 0 ||
@@ -149,30 +187,32 @@ static enum baton_err check_group(
     if (i != was->n_nodes || i != wanted->n_nodes) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s:%d: the nodes of group %s, or their order, have changed; that takes a restart",
+            "%s:%d: the nodes of group %s, or their order, have changed; this requires a restart "
+            "of batond",
             wanted->file, wanted->line, was->name);
     }
-    err = check_tokens(config, wanted, was, error);
+    err = check_fencing_token_dirs_same(config, wanted, was, error);
     if (err != BATON_OK || index < 0) {
         return err;
     }
     controller = daemon->controller[index];
-    err = check_machines(wanted, was, controller_group(controller), error);
-    return err != BATON_OK ? err : group_may_reload(controller_group(controller), error);
+    err = check_replaced_nodes_are_stopped(wanted, was, controller_group(controller), error);
+    return err != BATON_OK ? err : group_check_reload_allowed(controller_group(controller), error);
 }
 
-/* The first changed setting that batond applies only when it starts, or NULL. */
-static const char *find_startup_setting(const struct daemon *daemon, const struct config *config)
+/* Returns the first changed setting that batond applies only at startup, or NULL. */
+static const char *find_change_needing_restart(
+    const struct daemon *daemon, const struct config *config)
 {
     const struct config *old = daemon->config->config;
     const struct {
         const char *name;
         bool same;
     } settings[] = {
-        {"<daemon user>", same(old->user, config->user)},
-        {"<state directory>", same(old->state_directory, config->state_directory)},
+        {"<daemon user>", strings_equal(old->user, config->user)},
+        {"<state directory>", strings_equal(old->state_directory, config->state_directory)},
         {"<state keep>", old->keep_ms == config->keep_ms},
-        {"<control socket>", same(old->control_socket, config->control_socket)},
+        {"<control socket>", strings_equal(old->control_socket, config->control_socket)},
         {"<log to>", old->log_to == config->log_to},
         {"<hooks user>", live_can_run_hooks_as(daemon->live, config->hooks_user)},
     };
@@ -185,36 +225,35 @@ static const char *find_startup_setting(const struct daemon *daemon, const struc
     return NULL;
 }
 
-enum baton_err reload_check(
+enum baton_err reload_check_changes_allowed(
     const struct daemon *daemon, const struct config *config, struct baton_error *error)
 {
     const struct config *old = daemon->config->config;
-    const char *setting = find_startup_setting(daemon, config);
+    const char *setting = find_change_needing_restart(daemon, config);
     enum baton_err err = BATON_OK;
     int i;
 
     if (setting != NULL) {
         return baton_fail(
-            error, BATON_REFUSED, "%s: %s has changed; that takes a restart", config->file,
-            setting);
+            error, BATON_REFUSED, "%s: %s has changed; this requires a restart of batond",
+            config->file, setting);
     }
-    if (!peer_mode_same(old->peers, config->peers)) {
+    if (!peer_mode_config_equal(old->peers, config->peers)) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s:%d: <peers> has changed (store, lease, guardian, failsafe, health or which node "
-            "this is); that takes a restart of one node after the other, each within its lease",
+            "%s:%d: <peers> has changed (etcd, lease, guardian, failsafe, health or this node's "
+            "name); restart batond on one node at a time, each before its lease expires",
             config->file, config->peers != NULL ? config->peers->line : 1);
     }
-    if (!peer_mode_same_pool(old->pool, config->pool)) {
+    if (!controller_pool_config_equal(old->pool, config->pool)) {
         return baton_fail(
             error, BATON_REFUSED,
-            "%s:%d: <controllers> has changed; that takes a restart, of one controller after the "
-            "other",
-            config->file, config->pool != NULL ? config->pool->line : 1);
+            "%s:%d: <controllers> has changed; restart the controllers one at a time", config->file,
+            config->pool != NULL ? config->pool->line : 1);
     }
     for (i = 0; i < old->n_groups && err == BATON_OK; i++) {
-        if (config_is_ours(old, &old->group[i])) {
-            err = check_group(daemon, config, &old->group[i], error);
+        if (config_is_group_managed(old, &old->group[i])) {
+            err = check_group_can_be_reloaded(daemon, config, &old->group[i], error);
         }
     }
     return err;

@@ -1,8 +1,8 @@
-/* A reload is tried out first, in a child process: this very program checks the
- * configuration while the loop goes on. Only what passed is taken (reload.c).
+/* Checks a new configuration before a reload: batond runs itself with --check in a child process
+ * while the event loop continues. Only a configuration that passes is applied (reload.c).
  *
- * Reloads that are asked for while one is tried are tried together when it is over: the files
- * may have changed since it read them. */
+ * Reload requests that arrive during a check share one further check afterwards, because the files
+ * may have changed since the child read them. */
 #include "live/exec/child.h"
 #include "programs/batond/internal.h"
 #include "programs/batond/notify.h"
@@ -13,13 +13,13 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define TRIAL_OUTPUT_MAX (1024 * 1024) /* holds a digest for each of 40,000 groups */
-#define TRIAL_PATIENCE_S 60            /* the deadline for loading */
-#define TRIAL_GROUP_S    5             /* added to the deadline for each group */
-#define TRIAL_END_MS     500           /* to wait for the child when the daemon ends */
+#define TRIAL_OUTPUT_MAX (1024 * 1024) /* bytes of check output: the hashes of 40,000 groups */
+#define TRIAL_TIMEOUT_S  60            /* base timeout of the configuration check */
+#define TRIAL_GROUP_S    5             /* added to the configuration check's timeout per group */
+#define TRIAL_END_MS     500           /* time to wait for the child at shutdown */
 #define TRIAL_PATH_MAX   4096
 #define TRIAL_WARNING    ": warning: "
-#define TRIAL_PROGRAM    "batond: " /* before its own words on standard error */
+#define TRIAL_PROGRAM    "batond: " /* prefix of the child's error messages */
 
 struct trial_waiter {
     control_reloaded_fn *done;
@@ -30,17 +30,18 @@ struct trial_waiter {
 struct reload_trial {
     struct daemon *daemon;
     struct children *children;
-    struct child *child; /* NULL: none runs */
+    struct child *child; /* NULL if no check is running */
     struct event *deadline;
-    struct trial_waiter *now, *then; /* who waits for this trial, and for the next one */
-    bool again;                      /* another one was asked for meanwhile */
+    struct trial_waiter *waiters,
+        *next_waiters; /* reload requests that wait for this configuration check and the next */
+    bool pending;      /* another reload was requested during the check */
 };
 
-static void trial_begin(struct reload_trial *trial);
+static void start_config_check(struct reload_trial *trial);
 
-/* ---- Its end ------------------------------------------------------------------------- */
+/* ---- Finishing a check ---- */
 
-static void trial_answer(
+static void answer_waiting_reload_requests(
     struct trial_waiter **list, const struct baton_error *failed, const char *warnings)
 {
     struct trial_waiter *waiter, *next;
@@ -53,8 +54,9 @@ static void trial_answer(
     }
 }
 
-/* `failed`: NULL where the new policies are in use. */
-static void trial_end(
+/* Logs and reports the result of a reload (`failed` is NULL on success), and starts the next check
+ * if one was requested. */
+static void report_reload_and_start_next(
     struct reload_trial *trial, const struct baton_error *failed, const char *warnings)
 {
     struct daemon *daemon = trial->daemon;
@@ -65,18 +67,18 @@ static void trial_end(
         daemon_log(
             daemon, WORLD_ALERT, NULL, "not reloaded, nothing has changed: %s", failed->text);
     }
-    notify_send("READY=1");
-    trial_answer(&trial->now, failed, warnings);
-    trial->now = trial->then;
-    trial->then = NULL;
-    if (trial->again) {
-        trial->again = false;
-        trial_begin(trial);
+    notify_systemd("READY=1");
+    answer_waiting_reload_requests(&trial->waiters, failed, warnings);
+    trial->waiters = trial->next_waiters;
+    trial->next_waiters = NULL;
+    if (trial->pending) {
+        trial->pending = false;
+        start_config_check(trial);
     }
 }
 
-/* One line of what it said, without its newline; its end goes to `*next`. */
-static bool take_line(const char **next, char *line, size_t size)
+/* Copies the line at `*next` without its newline, and advances `*next`. False at the end. */
+static bool read_line(const char **next, char *line, size_t size)
 {
     size_t len = strcspn(*next, "\n");
 
@@ -88,35 +90,35 @@ static bool take_line(const char **next, char *line, size_t size)
     return true;
 }
 
-static void trial_append(char *text, size_t size, const char *line)
+static void append_line(char *text, size_t size, const char *line)
 {
     size_t used = strlen(text);
 
     snprintf(text + used, size - used, "%s%s", used > 0 ? "\n" : "", line);
 }
 
-/* What it wrote to standard error: warnings, and if it failed the reason. */
-static void read_words(
-    struct reload_trial *trial, const char *said, char *warnings, size_t size,
+/* Splits the child's stderr into warnings and the error message. */
+static void parse_config_check_stderr(
+    struct reload_trial *trial, const char *output, char *warnings, size_t size,
     struct baton_error *error)
 {
     char line[BATON_ERROR_TEXT_MAX];
 
     error->text[0] = warnings[0] = '\0';
-    while (take_line(&said, line, sizeof line)) {
+    while (read_line(&output, line, sizeof line)) {
         size_t skip =
             strncmp(line, TRIAL_PROGRAM, strlen(TRIAL_PROGRAM)) == 0 ? strlen(TRIAL_PROGRAM) : 0;
 
         if (strstr(line, TRIAL_WARNING) != NULL) {
             daemon_log(trial->daemon, WORLD_WARNING, NULL, "%s", line);
-            trial_append(warnings, size, line);
+            append_line(warnings, size, line);
         } else {
-            trial_append(error->text, sizeof error->text, line + skip);
+            append_line(error->text, sizeof error->text, line + skip);
         }
     }
 }
 
-static void on_checked(void *arg, const struct child_result *result)
+static void apply_config_if_check_passed(void *arg, const struct child_result *result)
 {
     struct reload_trial *trial = arg;
     struct baton_error error = {BATON_INVALID, ""};
@@ -124,43 +126,41 @@ static void on_checked(void *arg, const struct child_result *result)
 
     trial->child = NULL;
     evtimer_del(trial->deadline);
-    read_words(trial, result->err, warnings, sizeof warnings, &error);
+    parse_config_check_stderr(trial, result->err, warnings, sizeof warnings, &error);
     if (result->code != 0) {
         if (error.text[0] == '\0' || result->code < 0) {
             char how[200];
 
-            child_say(result, how, sizeof how);
+            child_format_exit_status(result, how, sizeof how);
             baton_fail(&error, BATON_IO, "the check of the new policies failed: %s", how);
         }
-        trial_end(trial, &error, "");
-        return;
+        report_reload_and_start_next(trial, &error, "");
+    } else if (reload_apply(trial->daemon, result->out, &error) != BATON_OK) {
+        report_reload_and_start_next(trial, &error, "");
+    } else {
+        report_reload_and_start_next(trial, NULL, warnings);
     }
-    if (reload_take(trial->daemon, result->out, &error) != BATON_OK) {
-        trial_end(trial, &error, "");
-        return;
-    }
-    trial_end(trial, NULL, warnings);
 }
 
-static void on_deadline(evutil_socket_t fd, short what, void *arg)
+static void on_config_check_timeout(evutil_socket_t fd, short what, void *arg)
 {
     struct reload_trial *trial = arg;
     struct baton_error error;
 
     (void)fd;
     (void)what;
-    child_stop(trial->child);
+    child_kill_and_detach(trial->child);
     trial->child = NULL;
     baton_fail(
         &error, BATON_TIMEOUT, "the check of the new policies timed out after %d s",
-        TRIAL_PATIENCE_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups);
-    trial_end(trial, &error, "");
+        TRIAL_TIMEOUT_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups);
+    report_reload_and_start_next(trial, &error, "");
 }
 
-/* ---- Its beginning ------------------------------------------------------------------- */
+/* ---- Starting a check ---- */
 
-/* The child starts in another folder. */
-static bool full_path(const char *file, char *path, size_t size)
+/* Makes `file` absolute, because the child starts in another working directory. */
+static bool make_absolute_path(const char *file, char *path, size_t size)
 {
     char here[TRIAL_PATH_MAX];
 
@@ -171,22 +171,23 @@ static bool full_path(const char *file, char *path, size_t size)
            snprintf(path, size, "%s/%s", here, file) < (int)size;
 }
 
-static enum baton_err start_child(struct reload_trial *trial, struct baton_error *error)
+static enum baton_err spawn_config_check_process(
+    struct reload_trial *trial, struct baton_error *error)
 {
-    struct timeval patience = {
-        TRIAL_PATIENCE_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups, 0};
+    struct timeval timeout = {
+        TRIAL_TIMEOUT_S + TRIAL_GROUP_S * trial->daemon->config->config->n_groups, 0};
     const char *file = trial->daemon->config->config->file;
     char config[TRIAL_PATH_MAX * 2], daemon[32], why[200];
     char node[GROUP_NAME_MAX + 8];
-    /* This is the very program that runs, also where another one has been installed over it. Only
-     * root may look for it in our /proc/PID, so it is handed over. */
+    /* Run the daemon's own executable, even if an upgrade has replaced the file. Only root may open
+     * the daemon's /proc/PID/exe, so the executable is passed as stdin. */
     const char *argv[] = {"/proc/self/fd/0", "--config", config, "--check",
                           "--for-reload",    daemon,     node,   NULL};
     struct child_setup setup = {
         .program = {.argv = argv, .sweep = true},
         .input_file = "/proc/self/exe",
         .output_max = TRIAL_OUTPUT_MAX,
-        .done = on_checked,
+        .done = apply_config_if_check_passed,
         .arg = trial,
     };
 
@@ -195,32 +196,47 @@ static enum baton_err start_child(struct reload_trial *trial, struct baton_error
         node, sizeof node, "--node=%s",
         trial->daemon->setup.node != NULL ? trial->daemon->setup.node : "");
     argv[6] = trial->daemon->setup.node != NULL ? node : NULL;
-    if (!full_path(file, config, sizeof config)) {
-        return baton_fail(error, BATON_IO, "%s: can't determine its folder", file);
+    if (!make_absolute_path(file, config, sizeof config)) {
+        return baton_fail(error, BATON_IO, "%s: can't determine the absolute path", file);
     }
     trial->child = child_start(trial->children, &setup, why, sizeof why);
     if (trial->child == NULL) {
         return baton_fail(error, BATON_IO, "can't check the new policies: %s", why);
     }
-    evtimer_add(trial->deadline, &patience);
+    evtimer_add(trial->deadline, &timeout);
     return BATON_OK;
 }
 
-static void trial_begin(struct reload_trial *trial)
+/* Returns BATON_REFUSED while a move or another operation of any group is in progress. */
+static enum baton_err check_no_move_in_progress(
+    const struct daemon *daemon, struct baton_error *error)
+{
+    enum baton_err err = BATON_OK;
+    int i;
+
+    for (i = 0; i < daemon->n_groups && err == BATON_OK; i++) {
+        err = group_check_reload_allowed(controller_group(daemon->controller[i]), error);
+    }
+    return err;
+}
+
+static void start_config_check(struct reload_trial *trial)
 {
     struct baton_error error = {0};
 
-    notify_reloading();
-    /* What can't be taken need not be tried, and a handover wants the machine for itself. */
-    if (reload_may(trial->daemon, &error) != BATON_OK || start_child(trial, &error) != BATON_OK) {
-        trial_end(trial, &error, "");
+    notify_systemd_reloading();
+    /* Skip the check if the reload would be refused anyway; a running move also needs the CPU. */
+    if (check_no_move_in_progress(trial->daemon, &error) != BATON_OK ||
+        spawn_config_check_process(trial, &error) != BATON_OK) {
+        report_reload_and_start_next(trial, &error, "");
     }
 }
 
 void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg)
 {
     struct reload_trial *trial = ((struct daemon *)arg)->trial;
-    struct trial_waiter **list = trial->child != NULL ? &trial->then : &trial->now, *waiter;
+    struct trial_waiter **list = trial->child != NULL ? &trial->next_waiters : &trial->waiters,
+                        *waiter;
 
     if (done != NULL) {
         waiter = calloc(1, sizeof *waiter);
@@ -229,25 +245,25 @@ void daemon_reload(void *arg, control_reloaded_fn *done, void *done_arg)
         LL_APPEND(*list, waiter);
     }
     if (trial->child != NULL) {
-        trial->again = true;
+        trial->pending = true;
     } else {
-        trial_begin(trial);
+        start_config_check(trial);
     }
 }
 
-/* ---- Life ------------------------------------------------------------------------------ */
+/* ---- Creation and destruction ---- */
 
-struct reload_trial *reload_trial_new(struct daemon *daemon)
+struct reload_trial *reload_config_checker_new(struct daemon *daemon)
 {
     struct reload_trial *trial = calloc(1, sizeof *trial);
 
     trial->daemon = daemon;
     trial->children = children_new(daemon->base);
-    trial->deadline = evtimer_new(daemon->base, on_deadline, trial);
+    trial->deadline = evtimer_new(daemon->base, on_config_check_timeout, trial);
     return trial;
 }
 
-void reload_trial_free(struct reload_trial *trial)
+void reload_config_checker_free(struct reload_trial *trial)
 {
     struct baton_error error;
 
@@ -255,8 +271,8 @@ void reload_trial_free(struct reload_trial *trial)
         return;
     }
     baton_fail(&error, BATON_REFUSED, "batond is exiting");
-    trial_answer(&trial->now, &error, "");
-    trial_answer(&trial->then, &error, "");
+    answer_waiting_reload_requests(&trial->waiters, &error, "");
+    answer_waiting_reload_requests(&trial->next_waiters, &error, "");
     event_free(trial->deadline);
     children_free(trial->children, TRIAL_END_MS);
     free(trial);

@@ -1,6 +1,7 @@
-/* What is armed, and stopping it when its time has come: remove the addresses, stop, kill if the
- * stop fails or has used a third of the budget, and sync the share. Until all that has succeeded,
- * watchdog.c counts down to the reset. */
+/* Arms and disarms groups, and stops a group's service when its deadline passes: removes the
+ * addresses, runs the stop stage, runs the kill stage if the stop fails or has used a third of the
+ * time budget, and syncs the share. Until all stages have succeeded, the hardware watchdog counts
+ * down to a reset (watchdog.c). */
 #include "programs/guardian/internal.h"
 #include "system/guardian/address.h"
 
@@ -13,7 +14,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
-/* A late kill is better than none, so an attempt may exceed its budget by so much. */
+/* Time by which a stop attempt may exceed its budget, because a late kill is better than none. */
 #define OVERTIME_MS       3000
 #define RETRY_OVERTIME_MS 30000 /* an overloaded machine would never finish a short attempt */
 
@@ -30,7 +31,7 @@ struct guarded_group *armed_group_find(struct guardian *g, const char *name)
     return NULL;
 }
 
-static bool is_quiet(const struct guarded_group *guarded)
+static bool is_disarmed_or_stopped(const struct guarded_group *guarded)
 {
     return guarded->state == GUARDIAN_DISARMED || guarded->state == GUARDIAN_FIRED;
 }
@@ -38,14 +39,14 @@ static bool is_quiet(const struct guarded_group *guarded)
 bool armed_group_any_armed(const struct guardian *g)
 {
     for (int i = 0; i < g->n_guarded; i++) {
-        if (!is_quiet(&g->guarded[i])) {
+        if (!is_disarmed_or_stopped(&g->guarded[i])) {
             return true;
         }
     }
     return false;
 }
 
-bool armed_group_any_firing(const struct guardian *g)
+bool armed_group_any_stop_running(const struct guardian *g)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (g->guarded[i].state == GUARDIAN_FIRING) {
@@ -57,8 +58,8 @@ bool armed_group_any_firing(const struct guardian *g)
 
 /* ---- Requests ------------------------------------------------------------------------- */
 
-/* A free place, or that of a group which is not armed. */
-static struct guarded_group *find_place(struct guardian *g)
+/* Returns an unused entry of the group table, or else that of a disarmed group; NULL if none. */
+static struct guarded_group *find_free_group_table_entry(struct guardian *g)
 {
     if (g->n_guarded < GUARDIAN_GROUPS_MAX) {
         char *memory =
@@ -70,7 +71,7 @@ static struct guarded_group *find_place(struct guardian *g)
         }
     }
     for (int i = 0; i < g->n_guarded; i++) {
-        if (is_quiet(&g->guarded[i])) {
+        if (is_disarmed_or_stopped(&g->guarded[i])) {
             return &g->guarded[i];
         }
     }
@@ -79,7 +80,7 @@ static struct guarded_group *find_place(struct guardian *g)
 
 struct guarded_group *armed_group_add(struct guardian *g, const char *name)
 {
-    struct guarded_group *guarded = find_place(g);
+    struct guarded_group *guarded = find_free_group_table_entry(g);
 
     if (guarded != NULL) {
         *guarded =
@@ -90,9 +91,11 @@ struct guarded_group *armed_group_add(struct guardian *g, const char *name)
     return guarded;
 }
 
-/* A group that was renamed holds its baton under the new name now. The lease of the old name is not
- * renewed any more, and that is no reason to stop the same resources. */
-static void release_old_name(struct guardian *g, const struct guarded_group *guarded)
+/* Disarms the previous name of a renamed group, recognized by identical stop commands. The old
+ * name's lease is no longer renewed, and its expiry must not stop resources that the group now owns
+ * under the new name. */
+static void disarm_old_name_of_renamed_group(
+    struct guardian *g, const struct guarded_group *guarded)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         struct guarded_group *old = &g->guarded[i];
@@ -111,14 +114,15 @@ const char *armed_group_arm(
     struct guarded_group *guarded = armed_group_find(g, request->group);
 
     if (guarded == NULL && stop_list == NULL) {
-        return "it has no stop list for this group";
+        return "baton-guardian was not given the commands that stop this group's service";
     }
     guarded = guarded != NULL ? guarded : armed_group_add(g, request->group);
     if (guarded == NULL) {
-        return "too many groups for one guardian, or no memory for another one";
+        return "baton-guardian can't supervise another group: its limit is reached, or memory ran "
+               "out";
     }
     if (guarded->state == GUARDIAN_FIRING) {
-        return "too late: it is stopping the service";
+        return "too late: the guardian is already stopping the service";
     }
     if (stop_list != NULL) {
         memcpy(guarded->stop_list, stop_list, strlen(stop_list) + 1);
@@ -128,11 +132,13 @@ const char *armed_group_arm(
     guarded->state = GUARDIAN_ARMED;
     guarded->until_ms = request->until_ms;
     guarded->epoch = request->epoch;
-    guarded->fired_ms = guarded->over_ms = 0;
+    guarded->fired_ms = guarded->finished_ms = 0;
     if (request->epoch > 0) {
-        release_old_name(g, guarded);
+        disarm_old_name_of_renamed_group(g, guarded);
     }
-    return request->until_ms <= now_ms ? "too late: it stops the service now" : NULL;
+    return request->until_ms <= now_ms
+               ? "too late: the deadline has passed, so the guardian stops the service now"
+               : NULL;
 }
 
 const char *armed_group_disarm(struct guardian *g, const struct guardian_request *request)
@@ -143,26 +149,25 @@ const char *armed_group_disarm(struct guardian *g, const struct guardian_request
         return NULL;
     }
     if (guarded->state == GUARDIAN_FIRING) {
-        return "too late: it is stopping the service";
+        return "too late: the guardian is already stopping the service";
     }
-    if (guarded->state != GUARDIAN_FIRED) { /* that it did so remains to be asked for */
+    if (guarded->state != GUARDIAN_FIRED) { /* the daemon must still learn of a forced stop */
         guarded->state = GUARDIAN_DISARMED;
     }
     return NULL;
 }
 
-/* ---- Stopping it ---------------------------------------------------------------------- */
+/* ---- Running the stop list ---- */
 
-/* Logs a line about the group. */
 #define log_alert(g, guarded, format, ...)                                                         \
     logger_write(g, (guarded)->name, LOG_ALERT, "group %s: " format, (guarded)->name, __VA_ARGS__)
 
-static void remove_addresses(struct guardian *g, struct guarded_group *guarded)
+static void remove_floating_addresses(struct guardian *g, struct guarded_group *guarded)
 {
     struct stop_list_line line;
 
     guarded->address_remains = false;
-    for (const char *at = guarded->stop_list; stop_list_read_line(&at, &line);) {
+    for (const char *at = guarded->stop_list; stop_list_read_header_line(&at, &line);) {
         const char *interface;
         bool removed = false;
         int failed;
@@ -170,7 +175,7 @@ static void remove_addresses(struct guardian *g, struct guarded_group *guarded)
         if (strcmp(line.key, "address") != 0) {
             continue;
         }
-        interface = guardian_address_split(line.value);
+        interface = guardian_split_ip_and_interface(line.value);
         failed = address_remove(line.value, interface, &removed);
         if (failed != 0) {
             guarded->address_remains = true;
@@ -185,30 +190,32 @@ static void remove_addresses(struct guardian *g, struct guarded_group *guarded)
     }
 }
 
-static void finish_attempt(
+static void finish_service_stop_attempt(
     struct guardian *g, struct guarded_group *guarded, bool stopped, int64_t now_ms)
 {
-    guarded->over_ms = now_ms;
+    guarded->finished_ms = now_ms;
     if (stopped && !guarded->address_remains) {
         guarded->state = GUARDIAN_FIRED;
         log_alert(
             g, guarded, "the service is stopped, after %" PRId64 " ms%s",
             now_ms - guarded->fired_ms,
             now_ms - guarded->fired_ms > guarded->budget_ms
-                ? "; that is longer than guardian= of <lease> allows"
+                ? "; the stop took longer than the guardian= attribute of <lease> allows"
                 : "");
         return;
     }
     guarded->state = GUARDIAN_FAILED;
-    guarded->again_ms = now_ms + STOP_LIST_RETRY_MS;
+    guarded->retry_ms = now_ms + STOP_LIST_RETRY_MS;
     log_alert(
         g, guarded, "the service may still run or write; next try in %d s%s",
         STOP_LIST_RETRY_MS / 1000,
         g->watchdog.fd >= 0 ? ", and the hardware watchdog is not fed until it succeeds" : "");
 }
 
-/* Logs how the stage has ended, with the beginning of its stderr, and closes that. */
-static void close_stage(struct guardian *g, struct guarded_group *guarded, const char *outcome)
+/* Logs the outcome of a stop, kill or sync command with the start of its stderr, and closes
+ * that. */
+static void log_stop_command_outcome(
+    struct guardian *g, struct guarded_group *guarded, const char *outcome)
 {
     char errors[256] = "";
 
@@ -227,52 +234,54 @@ static void close_stage(struct guardian *g, struct guarded_group *guarded, const
         errors);
 }
 
-static void begin_stage(
+static void start_stop_command(
     struct guardian *g, struct guarded_group *guarded, enum stop_stage stage, int64_t now_ms)
 {
     guarded->stage = stage;
     guarded->errors = memfd_create("stderr", MFD_CLOEXEC);
-    guarded->pid = stop_command_run(g, guarded, stage_names[stage]);
+    guarded->pid = stop_command_spawn(g, guarded, stage_names[stage]);
     if (guarded->pid < 0) {
-        close_stage(g, guarded, strerrordesc_np(errno));
-        finish_attempt(g, guarded, false, now_ms);
+        log_stop_command_outcome(g, guarded, strerrordesc_np(errno));
+        finish_service_stop_attempt(g, guarded, false, now_ms);
     }
 }
 
-static void advance_stage(
+static void run_next_stop_command(
     struct guardian *g, struct guarded_group *guarded, bool succeeded, int64_t now_ms)
 {
     if (!succeeded && guarded->stage == STAGE_STOP) {
-        begin_stage(g, guarded, STAGE_KILL, now_ms);
+        start_stop_command(g, guarded, STAGE_KILL, now_ms);
     } else if (
-        succeeded && guarded->stage != STAGE_SYNC && stop_list_has(guarded->stop_list, "share")) {
-        begin_stage(g, guarded, STAGE_SYNC, now_ms);
+        succeeded && guarded->stage != STAGE_SYNC &&
+        stop_list_has_header_key(guarded->stop_list, "share")) {
+        start_stop_command(g, guarded, STAGE_SYNC, now_ms);
     } else {
-        finish_attempt(g, guarded, succeeded, now_ms);
+        finish_service_stop_attempt(g, guarded, succeeded, now_ms);
     }
 }
 
-static void fire(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+static void begin_service_stop_attempt(
+    struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
 {
     if (guarded->state == GUARDIAN_ARMED) {
         guarded->fired_ms = now_ms;
         log_alert(
             g, guarded,
             "the lease was not renewed in time (epoch %" PRId64 ", %" PRId64
-            " ms past), so the guardian stops the service",
+            " ms overdue), so the guardian stops the service",
             guarded->epoch, now_ms - guarded->until_ms);
     }
     guarded->state = GUARDIAN_FIRING;
     guarded->began_ms = now_ms;
-    remove_addresses(g, guarded);
-    if (stop_list_script(guarded->stop_list)[0] == 0) {
-        finish_attempt(g, guarded, true, now_ms);
+    remove_floating_addresses(g, guarded);
+    if (stop_list_get_shell_script(guarded->stop_list)[0] == 0) {
+        finish_service_stop_attempt(g, guarded, true, now_ms);
     } else {
-        begin_stage(g, guarded, STAGE_STOP, now_ms);
+        start_stop_command(g, guarded, STAGE_STOP, now_ms);
     }
 }
 
-int64_t armed_group_due_ms(const struct guarded_group *guarded)
+int64_t armed_group_next_timer_ms(const struct guarded_group *guarded)
 {
     switch (guarded->state) {
     case GUARDIAN_ARMED:
@@ -284,33 +293,33 @@ int64_t armed_group_due_ms(const struct guarded_group *guarded)
         return guarded->began_ms + guarded->budget_ms +
                (guarded->began_ms == guarded->fired_ms ? OVERTIME_MS : RETRY_OVERTIME_MS);
     case GUARDIAN_FAILED:
-        return guarded->again_ms;
+        return guarded->retry_ms;
     default:
         return GUARDIAN_NEVER_MS;
     }
 }
 
-void armed_group_tick(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
+void armed_group_handle_timer(struct guardian *g, struct guarded_group *guarded, int64_t now_ms)
 {
-    if (now_ms < armed_group_due_ms(guarded)) {
+    if (now_ms < armed_group_next_timer_ms(guarded)) {
         return;
     }
     if (guarded->state != GUARDIAN_FIRING) {
-        fire(g, guarded, now_ms);
+        begin_service_stop_attempt(g, guarded, now_ms);
         return;
     }
-    /* Not waited for: one that hangs in the kernel does not die by this. */
+    /* Don't wait for the process: SIGKILL does not end one that hangs in the kernel. */
     kill(-guarded->pid, SIGKILL);
-    close_stage(g, guarded, "timed out");
-    advance_stage(g, guarded, false, now_ms);
+    log_stop_command_outcome(g, guarded, "timed out");
+    run_next_stop_command(g, guarded, false, now_ms);
 }
 
-void armed_group_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms)
+void armed_group_on_child_exit(struct guardian *g, pid_t pid, int status, int64_t now_ms)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         if (g->guarded[i].state == GUARDIAN_FIRING && g->guarded[i].pid == pid) {
-            close_stage(g, &g->guarded[i], status == 0 ? "done" : "failed");
-            advance_stage(g, &g->guarded[i], status == 0, now_ms);
+            log_stop_command_outcome(g, &g->guarded[i], status == 0 ? "done" : "failed");
+            run_next_stop_command(g, &g->guarded[i], status == 0, now_ms);
             return;
         }
     }

@@ -1,11 +1,10 @@
-/* The guardian's own parts. Protocol.h says what it is for.
+/* Internal declarations of the guardian. system/guardian/protocol.h describes its purpose.
  *
- * One thread, one loop. After the start it allocates only the stop list of a new group, and never
- * waits for a disk, a child or the daemon: a line of its log goes to a process of its own that may
- * wait, a command is forked (a vfork would hold it until a disk that hangs has given the program),
- * sockets don't block. The clock is CLOCK_BOOTTIME in ms: a machine that slept has let its leases
- * run out.
- */
+ * The guardian has one thread and one loop. After startup it allocates only the stop list of a new
+ * group, and never blocks on a disk, a child or the daemon: a separate process writes the log,
+ * commands are started with fork (vfork would block while exec reads a hung disk), and sockets are
+ * non-blocking. Times are CLOCK_BOOTTIME in ms, because leases also expire while the machine is
+ * suspended. */
 #ifndef BATON_PROGRAMS_GUARDIAN_INTERNAL_H
 #define BATON_PROGRAMS_GUARDIAN_INTERNAL_H
 
@@ -25,129 +24,133 @@ enum stop_stage {
     STAGE_SYNC,
 };
 
-/* One group that is watched over. */
+/* A group whose service the guardian stops if the deadline is not extended. */
 struct guarded_group {
     char name[GUARDIAN_NAME_MAX];
-    char *stop_list; /* STOP_LIST_MAX bytes; never freed */
+    char *stop_list; /* the group's stop commands; STOP_LIST_MAX bytes, never freed */
     int64_t budget_ms;
-    unsigned connection; /* the connection by which the stop list came */
+    unsigned connection; /* ID of the daemon connection that sent the stop commands */
     enum guardian_state state;
     int64_t until_ms, epoch;
-    int64_t fired_ms, over_ms;
-    int64_t again_ms; /* FAILED */
-    /* While it fires: */
+    int64_t fired_ms, finished_ms;
+    int64_t retry_ms; /* when to retry a failed stop of the service */
+    /* The following fields are valid while the guardian is stopping the service (state FIRING). */
     enum stop_stage stage;
-    pid_t pid;        /* the stage's process and process group */
-    int errors;       /* a memfd with the stage's stderr; -1: none */
-    int64_t began_ms; /* of this attempt */
+    pid_t pid;        /* PID and process group of the running stop command */
+    int errors;       /* a memfd with the stop command's stderr; -1: none */
+    int64_t began_ms; /* start time of the current stop attempt */
     bool address_remains;
 };
 
-struct watchdog { /* the hardware watchdog */
-    int fd;       /* -1: none */
+struct watchdog { /* state of the hardware watchdog */
+    int fd;       /* the open device; -1: none */
     char path[GUARDIAN_PATH_MAX];
-    int64_t configured_ms; /* what the daemon reckons with */
-    int64_t timeout_ms;    /* what the device does; not more */
-    int64_t fed_ms;        /* last */
-    bool reported;         /* that it can't be fed */
+    int64_t configured_ms; /* watchdog timeout that the daemon's calculations assume */
+    int64_t timeout_ms;    /* actual timeout of the device; at most configured_ms */
+    int64_t fed_ms;        /* time of the last keepalive write */
+    bool reported;         /* a failed keepalive write was already logged */
 };
 
 struct guardian {
     uint64_t instance;
     const char *socket_path;
-    bool activated; /* the service manager has made the socket, and keeps it */
+    bool activated; /* socket activation: the service manager owns the socket */
     int lock, listener, daemon, timer, signals, null, log; /* descriptors; -1: none */
-    unsigned connection;                                   /* counts them */
-    pid_t logger;                                          /* 0: it has died */
+    unsigned connection; /* number of daemon connections so far; the ID of the current connection */
+    pid_t logger;        /* PID of the logger process; 0: not running */
     const char *log_path;
-    int64_t logger_ms;    /* when it was started last */
-    bool leaving;         /* asked to end: as soon as nothing is armed */
-    bool restarting;      /* asked to restart, and has not forked yet */
-    int restart_listener; /* of an interim guardian (restart.c); else -1 */
-    int successor;        /* has got the state, and not acknowledged it yet; -1: none */
+    int64_t logger_ms;    /* time of the logger's last start */
+    bool exiting;         /* exit as soon as no group is armed */
+    bool restarting;      /* the guardian was asked to restart, and has not forked yet */
+    int restart_listener; /* where the new guardian connects during a restart; else -1 */
+    int successor;        /* connection to the new guardian during a restart; -1: none */
     struct watchdog watchdog;
     int n_guarded;
     struct guarded_group guarded[GUARDIAN_GROUPS_MAX];
 };
 
-int64_t guardian_now_ms(void); /* CLOCK_BOOTTIME */
+int64_t guardian_now_ms(void); /* Returns CLOCK_BOOTTIME in ms. */
 
-/* ---- armed_group.c: what is armed, and stopping it ---- */
+/* ---- armed_group.c: arming groups and running their stop lists ---- */
 
 struct guarded_group *armed_group_find(struct guardian *g, const char *name);
-/* Adds a disarmed group with an empty stop list. NULL: there is no room, or no memory. */
+/* Adds a disarmed group without stop commands. Returns NULL if the table or memory is full. */
 struct guarded_group *armed_group_add(struct guardian *g, const char *name);
-/* These carry out a request that was checked. NULL, or why not. `stop_list` may be NULL. */
+/* Execute a validated ARM or DISARM request; return NULL or an error. `stop_list` may be NULL. */
 const char *armed_group_arm(
     struct guardian *g, const struct guardian_request *request, const char *stop_list,
     int64_t now_ms);
 const char *armed_group_disarm(struct guardian *g, const struct guardian_request *request);
-/* When armed_group_tick wants to be called next. */
-int64_t armed_group_due_ms(const struct guarded_group *guarded);
-void armed_group_tick(struct guardian *g, struct guarded_group *guarded, int64_t now_ms);
-/* A child has ended; one that is nobody's (any more) is fine. */
-void armed_group_reaped(struct guardian *g, pid_t pid, int status, int64_t now_ms);
-/* Is there anything that the guardian must stay for? */
+/* Returns the time at which armed_group_handle_timer must be called next. */
+int64_t armed_group_next_timer_ms(const struct guarded_group *guarded);
+void armed_group_handle_timer(struct guardian *g, struct guarded_group *guarded, int64_t now_ms);
+/* Continues stopping the service after a stop command has exited. An unknown PID is ignored. */
+void armed_group_on_child_exit(struct guardian *g, pid_t pid, int status, int64_t now_ms);
+/* True if any group is armed, stopping or failed to stop; the guardian must not exit then. */
 bool armed_group_any_armed(const struct guardian *g);
-/* Does a stop command run? Only this process can wait for it. */
-bool armed_group_any_firing(const struct guardian *g);
+/* True if a stop command is running. Only this process, its parent, can wait for it. */
+bool armed_group_any_stop_running(const struct guardian *g);
 
-/* ---- restart.c: no armed group is unguarded during a restart ---- */
+/* ---- restart.c: restarts the guardian without leaving an armed group unguarded ---- */
 
-/* Fork, and exit. Returns in the child, the interim guardian; or in the caller if that failed. */
-void restart_fork(struct guardian *g);
-/* `restart_listener` is readable: send the state to the successor. */
-void restart_accept(struct guardian *g);
-/* `successor` is readable. Does not return if the successor has taken over. */
-void restart_read_acknowledgement(struct guardian *g);
-void restart_close(struct guardian *g);
-/* Keeps the groups for the next guardian, in case this one is killed. */
-void restart_save(struct guardian *g);
-/* At the start: load the saved groups, or the state of an interim guardian. Blocks while that runs
- * a stop command. False: it goes on guarding, and this process must exit. */
-bool restart_take_over(struct guardian *g);
+/* Begins a guardian restart: forks and exits. Returns in the child, or in the caller on failure. */
+void restart_fork_interim_guardian(struct guardian *g);
+/* During a restart, accepts the new guardian's connection and sends it the state. */
+void restart_accept_and_send_state(struct guardian *g);
+/* During a restart, reads the new guardian's acknowledgement, and exits if it has taken over. */
+void restart_exit_if_successor_acked(struct guardian *g);
+void restart_close_sockets(struct guardian *g);
+/* Saves the groups to a file, for the next guardian in case this process is killed. */
+void restart_save_state_to_file(struct guardian *g);
+/* Loads the saved groups, or the state of an interim guardian, at startup. Blocks while the interim
+ * guardian runs a stop command. Returns false if the interim guardian stays in charge; this process
+ * must then exit. */
+bool restart_take_over_from_old_guardian(struct guardian *g);
 
 /* ---- stop_command.c ---- */
 
-/* Start a stage of the stop list in a process group of its own, as any process of root: default
- * signals, normal priority, killable for want of memory, stderr to `errors`. -1 with errno. Doesn't
- * block. */
-pid_t stop_command_run(struct guardian *g, const struct guarded_group *guarded, const char *stage);
+/* Starts a group's stop, kill or sync command in a new process group, with default signal handling,
+ * priority and OOM score, and with stderr redirected to guarded->errors. Does not block. Returns
+ * the PID, or -1 with errno. */
+pid_t stop_command_spawn(
+    struct guardian *g, const struct guarded_group *guarded, const char *stage);
 
 /* ---- watchdog.c: the hardware watchdog ---- */
 
-/* `path` "": none any more. NULL, or why not: then it is as before, or there is none. */
-const char *watchdog_set(struct guardian *g, const char *path, int64_t timeout_ms, int64_t now_ms);
-/* The last moment at which it may be fed. */
-int64_t watchdog_last_ms(const struct guardian *g);
-int64_t watchdog_due_ms(const struct guardian *g, int64_t now_ms);
-void watchdog_tick(struct guardian *g, int64_t now_ms);
-/* At the end: with the magic close where nothing is armed. */
+/* Opens, reconfigures or (if `path` is "") closes the watchdog. Returns NULL or an error message;
+ * after an error the previous watchdog is unchanged, or none is open. */
+const char *watchdog_configure(
+    struct guardian *g, const char *path, int64_t timeout_ms, int64_t now_ms);
+int64_t watchdog_next_feed_ms(const struct guardian *g, int64_t now_ms);
+void watchdog_feed_if_due(struct guardian *g, int64_t now_ms);
+/* Closes the watchdog device; if no group is armed, disables it first ("magic close"). */
 void watchdog_close(struct guardian *g);
 
 /* ---- logger.c: the log ---- */
 
-/* Starts the process that writes: to g->log_path (NULL: stderr) and to syslog. False with errno. */
+/* Starts the logger process, which writes to g->log_path (NULL: stderr) and to syslog. Returns
+ * false with errno on failure. */
 bool logger_start(struct guardian *g);
-/* It has died, and is started again by the next line. */
-void logger_died(struct guardian *g);
-/* One line; `priority` as syslog's. Never blocks: where the log can't keep up, it is lost. */
+/* Closes the socket to a logger that has exited. The next log line starts a new logger. */
+void logger_disconnect(struct guardian *g);
+/* Logs one line with a syslog priority. Never blocks: the line is dropped if the logger lags. */
 void logger_write(struct guardian *g, const char *group, int priority, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-/* The same for a line that is about no group. */
-#define say(g, ...) logger_write(g, "", __VA_ARGS__)
+/* Logs a line that concerns no particular group. */
+#define guardian_log(g, ...) logger_write(g, "", __VA_ARGS__)
 
 /* ---- loop.c ---- */
 
-/* Until it may end. */
-void guardian_loop(struct guardian *g);
-/* Is the other end of this connection root or our own user? Logs it if not. */
-bool guardian_trusts(struct guardian *g, int fd);
+/* Runs the event loop until an exit was requested and no group is armed. */
+void guardian_run_loop(struct guardian *g);
+/* True if the socket's peer is root or the guardian's own user. Logs a warning otherwise. */
+bool guardian_is_trusted_client(struct guardian *g, int fd);
 
-/* main.c: lock the memory and take real-time priority. A fork inherits neither. */
+/* Locks the memory and sets real-time priority (main.c). A forked child inherits neither. */
 void guardian_become_realtime(struct guardian *g);
 
-/* main.c: nothing is allocated from here on. Tests replace it, to see that this is true. */
-void guardian_started(void);
+/* Called when startup is complete (main.c). Tests override this function to verify that nothing is
+ * allocated afterwards. */
+void guardian_on_started(void);
 
 #endif

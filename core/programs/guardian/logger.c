@@ -1,4 +1,4 @@
-/* The guardian's log: a process that may wait for a disk, so that the guardian need not. */
+/* The guardian's log. A separate process writes it, so the guardian never blocks on a disk. */
 #include "base/date.h"
 #include "programs/guardian/internal.h"
 #include "system/journald.h"
@@ -18,22 +18,22 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SAY_LINE_MAX 512
-#define SAY_AGAIN_MS 1000 /* between two starts of the process that writes */
+#define LOG_LINE_MAX      512
+#define LOGGER_RESTART_MS 1000 /* minimum interval between starts of the logger */
 
-/* It is sent up to the end of its text. */
-struct say_packet {
+/* One log line for the logger process. The unused end of `text` is not sent. */
+struct log_packet {
     int priority;
     char group[GUARDIAN_NAME_MAX];
-    char text[SAY_LINE_MAX];
+    char text[LOG_LINE_MAX];
 };
 
-/* ---- The process that writes ------------------------------------------------------------ */
+/* ---- The logger process ---- */
 
-/* Opened anew for each line: it may have been moved away, and lines are rare. */
-static void write_file(const char *path, pid_t pid, const char *text)
+/* Appends a line to the log file, which is reopened each time in case it was rotated. */
+static void append_to_log_file(const char *path, pid_t pid, const char *text)
 {
-    char line[SAY_LINE_MAX + 128], when[DATE_SIZE];
+    char line[LOG_LINE_MAX + 128], when[DATE_SIZE];
     int fd = path != NULL ? open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640) : 2, len;
     struct timespec now;
 
@@ -41,10 +41,10 @@ static void write_file(const char *path, pid_t pid, const char *text)
         return;
     }
     clock_gettime(CLOCK_REALTIME, &now);
-    date_text(now.tv_sec * INT64_C(1000) + now.tv_nsec / 1000000, true, when);
+    date_format(now.tv_sec * INT64_C(1000) + now.tv_nsec / 1000000, true, when);
     len = snprintf(line, sizeof line, "%s baton-guardian[%d]: %s\n", when, (int)pid, text);
     if (write(fd, line, (size_t)len) != len) {
-        errno = 0; /* there is nobody left to tell */
+        errno = 0; /* a logging error can't be reported anywhere */
     }
     if (path != NULL) {
         close(fd);
@@ -54,7 +54,7 @@ static void write_file(const char *path, pid_t pid, const char *text)
 static void write_syslog(pid_t pid, int priority, const char *text)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX, .sun_path = "/dev/log"};
-    char line[SAY_LINE_MAX + 64];
+    char line[LOG_LINE_MAX + 64];
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0), len;
 
     if (fd < 0) {
@@ -66,12 +66,12 @@ static void write_syslog(pid_t pid, int priority, const char *text)
     close(fd);
 }
 
-static void write_lines(int from, const char *path, pid_t pid)
+static void run_logger(int from, const char *path, pid_t pid)
 {
-    struct say_packet packet;
+    struct log_packet packet;
     struct journald_line line = {
         .message = packet.text, .group = packet.group, .event = "guardian"};
-    bool in_journal = journald_is_behind(STDERR_FILENO);
+    bool in_journal = journald_is_connected_to_fd(STDERR_FILENO);
     ssize_t n;
 
     for (;;) {
@@ -79,11 +79,12 @@ static void write_lines(int from, const char *path, pid_t pid)
         if (n < 0 && errno == EINTR) {
             continue;
         }
-        if (n <= 0) { /* the guardian has ended */
+        if (n <= 0) { /* EOF: the guardian has exited */
             _exit(0);
         }
-        if (path != NULL || getenv("JOURNAL_STREAM") == NULL) { /* else it would be there twice */
-            write_file(path, pid, packet.text);
+        /* Skip stderr if it goes to the systemd journal, which would get the line twice. */
+        if (path != NULL || getenv("JOURNAL_STREAM") == NULL) {
+            append_to_log_file(path, pid, packet.text);
         }
         line.priority = packet.priority;
         if (!in_journal || !journald_send(&line)) {
@@ -111,29 +112,29 @@ bool logger_start(struct guardian *g)
     if (g->logger == 0) {
         sigset_t all;
 
-        sigfillset(&all); /* it ends when the guardian has ended, and has been told all */
+        sigfillset(&all); /* the logger exits only at EOF, so no line is lost */
         sigprocmask(SIG_SETMASK, &all, NULL);
         dup2(pair[1], 3);
         close_range(4, ~0U, 0);
-        write_lines(3, g->log_path, guardian);
+        run_logger(3, g->log_path, guardian);
     }
     close(pair[1]);
     g->log = pair[0];
     return true;
 }
 
-void logger_died(struct guardian *g)
+void logger_disconnect(struct guardian *g)
 {
     close(g->log);
     g->log = -1;
     g->logger = 0;
 }
 
-/* ---- The guardian's side ---------------------------------------------------------------- */
+/* ---- The guardian process ---- */
 
 void logger_write(struct guardian *g, const char *group, int priority, const char *format, ...)
 {
-    struct say_packet packet = {.priority = priority};
+    struct log_packet packet = {.priority = priority};
     va_list args;
     size_t len;
 
@@ -142,13 +143,14 @@ void logger_write(struct guardian *g, const char *group, int priority, const cha
     vsnprintf(packet.text, sizeof packet.text, format, args);
     va_end(args);
     len = strlen(packet.text);
-    for (size_t i = 0; i < len; i++) { /* the name of a group can't forge a line */
+    /* Replace control characters, so that a group name can't forge a log line. */
+    for (size_t i = 0; i < len; i++) {
         if ((unsigned char)packet.text[i] < ' ' || packet.text[i] == 127) {
             packet.text[i] = '?';
         }
     }
-    if (g->logger == 0 && guardian_now_ms() - g->logger_ms >= SAY_AGAIN_MS) {
+    if (g->logger == 0 && guardian_now_ms() - g->logger_ms >= LOGGER_RESTART_MS) {
         logger_start(g);
     }
-    send(g->log, &packet, offsetof(struct say_packet, text) + len + 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+    send(g->log, &packet, offsetof(struct log_packet, text) + len + 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }

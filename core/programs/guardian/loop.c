@@ -1,4 +1,4 @@
-/* The guardian's loop: one daemon, its clock, its children. */
+/* The guardian's event loop: handles the daemon's requests, timers, signals and child exits. */
 #include "programs/guardian/internal.h"
 
 #include <errno.h>
@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LOOP_MESSAGES_MAX 64 /* in one turn: a daemon gone mad must not keep the clock waiting */
+#define LOOP_MESSAGES_MAX 64 /* requests per loop iteration, so that a flood can't delay timers */
 
 enum {
     WAIT_TIMER,
@@ -36,9 +36,9 @@ int64_t guardian_now_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-/* ---- The daemon ------------------------------------------------------------------------- */
+/* ---- The connection to the daemon ---- */
 
-static void drop_daemon(struct guardian *g)
+static void disconnect_daemon(struct guardian *g)
 {
     if (g->daemon >= 0) {
         close(g->daemon);
@@ -46,7 +46,7 @@ static void drop_daemon(struct guardian *g)
     }
 }
 
-static void say_fired(const struct guarded_group *guarded, char *text, size_t size)
+static void format_stop_result(const struct guarded_group *guarded, char *text, size_t size)
 {
     bool stopped = guarded->state == GUARDIAN_FIRED;
 
@@ -56,8 +56,8 @@ static void say_fired(const struct guarded_group *guarded, char *text, size_t si
         guarded->name, stopped ? "stopped" : "could not stop", guarded->epoch);
 }
 
-static void answer_daemon(
-    struct guardian *g, int fd, const struct guardian_head *head, enum guardian_word word,
+static void send_response(
+    struct guardian *g, int fd, const struct guardian_head *head, enum guardian_result result,
     const char *group, const char *text)
 {
     const struct guarded_group *guarded = group != NULL ? armed_group_find(g, group) : NULL;
@@ -67,7 +67,7 @@ static void answer_daemon(
     message.head =
         (struct guardian_head){GUARDIAN_MAGIC, GUARDIAN_VERSION, head != NULL ? head->op : 0,
                                head != NULL ? head->number : 0};
-    message.word = (int32_t)word;
+    message.result = (int32_t)result;
     message.uid = geteuid();
     message.instance = g->instance;
     if (guarded != NULL) {
@@ -75,21 +75,21 @@ static void answer_daemon(
         message.until_ms = guarded->until_ms;
         message.epoch = guarded->epoch;
         message.fired_ms = guarded->fired_ms;
-        message.over_ms = guarded->over_ms;
+        message.finished_ms = guarded->finished_ms;
     }
     if (text != NULL) {
         snprintf(message.text, sizeof message.text, "%s", text);
     } else if (
         guarded != NULL &&
         (guarded->state == GUARDIAN_FIRED || guarded->state == GUARDIAN_FAILED)) {
-        say_fired(guarded, message.text, sizeof message.text);
+        format_stop_result(guarded, message.text, sizeof message.text);
     }
     if (send(fd, &message, sizeof message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 && fd == g->daemon) {
-        drop_daemon(g); /* it has not read its answers; it may come again */
+        disconnect_daemon(g); /* the daemon is not reading its responses; it may reconnect */
     }
 }
 
-static void carry_out(
+static void execute_request(
     struct guardian *g, const struct guardian_request *request, const char *stop_list,
     int64_t now_ms)
 {
@@ -98,7 +98,7 @@ static void carry_out(
 
     switch (request->head.op) {
     case GUARDIAN_WATCHDOG:
-        failed = watchdog_set(g, request->path, request->budget_ms, now_ms);
+        failed = watchdog_configure(g, request->path, request->budget_ms, now_ms);
         break;
     case GUARDIAN_ARM:
         failed = armed_group_arm(g, request, stop_list, now_ms);
@@ -106,68 +106,66 @@ static void carry_out(
     case GUARDIAN_DISARM:
         failed = armed_group_disarm(g, request);
         break;
-    default: /* HELLO, ASK: the answer has it all */
+    default: /* HELLO and QUERY only need the response */
         break;
     }
     done = failed == NULL || (request->head.op == GUARDIAN_WATCHDOG && g->watchdog.fd >= 0);
-    answer_daemon(
+    send_response(
         g, g->daemon, &request->head, done ? GUARDIAN_DONE : GUARDIAN_REFUSED, group, failed);
 }
 
-/* False: nothing more to read now. */
-static bool hear_one(struct guardian *g)
+/* Reads and executes one request of the daemon. Returns false if no more can be read now. */
+static bool read_and_execute_request(struct guardian *g)
 {
     static struct guardian_message message;
     const struct guardian_request *request = &message.request;
-    const char *wrong;
+    const char *problem;
     ssize_t n = recv(g->daemon, &message, sizeof message, MSG_DONTWAIT | MSG_TRUNC);
 
-    if (n < 0) {
-        if (errno != EAGAIN && errno != EINTR) {
-            drop_daemon(g);
+    if (n <= 0) {
+        if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
+            disconnect_daemon(g); /* EOF or an error; armed groups stay armed */
         }
         return false;
     }
-    if (n == 0) {
-        drop_daemon(g); /* what is armed stays armed */
-        return false;
-    }
-    wrong = (size_t)n > sizeof message ? "a message that is too long"
-                                       : guardian_request_check(&message, (size_t)n);
-    if (wrong != NULL) {
+    problem = (size_t)n > sizeof message ? "a message that is too long"
+                                         : guardian_request_check(&message, (size_t)n);
+    if (problem != NULL) {
         bool has_head = n >= (ssize_t)sizeof request->head && request->head.magic == GUARDIAN_MAGIC;
 
-        say(g, LOG_WARNING, "the daemon sent %s; its connection is closed", wrong);
-        answer_daemon(
-            g, g->daemon, has_head ? &request->head : NULL, GUARDIAN_STRANGE, NULL, wrong);
-        drop_daemon(g);
+        guardian_log(g, LOG_WARNING, "the daemon sent %s; closing its connection", problem);
+        send_response(
+            g, g->daemon, has_head ? &request->head : NULL, GUARDIAN_BAD_REQUEST, NULL, problem);
+        disconnect_daemon(g);
         return false;
     }
-    carry_out(
+    execute_request(
         g, request, (size_t)n > sizeof *request ? message.stop_list : NULL, guardian_now_ms());
     return g->daemon >= 0;
 }
 
-static void hear_daemon(struct guardian *g)
+static void read_and_execute_requests(struct guardian *g)
 {
-    for (int i = 0; i < LOOP_MESSAGES_MAX && g->daemon >= 0 && hear_one(g); i++) {
+    for (int i = 0; i < LOOP_MESSAGES_MAX && g->daemon >= 0 && read_and_execute_request(g); i++) {
     }
 }
 
-bool guardian_trusts(struct guardian *g, int fd)
+bool guardian_is_trusted_client(struct guardian *g, int fd)
 {
-    struct ucred who = {.uid = (uid_t)-1};
-    socklen_t len = sizeof who;
+    struct ucred credentials = {.uid = (uid_t)-1};
+    socklen_t len = sizeof credentials;
 
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) == 0 &&
-        (who.uid == 0 || who.uid == geteuid())) {
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &len) == 0 &&
+        (credentials.uid == 0 || credentials.uid == geteuid())) {
         return true;
     }
-    say(g, LOG_WARNING, "refused a connection from another user (uid %u)", (unsigned)who.uid);
+    guardian_log(
+        g, LOG_WARNING, "refused a connection from another user (uid %u)",
+        (unsigned)credentials.uid);
     return false;
 }
 
-static void let_in(struct guardian *g)
+static void accept_daemon_connection(struct guardian *g)
 {
     struct sockaddr_un from;
     socklen_t from_len = sizeof from;
@@ -177,11 +175,12 @@ static void let_in(struct guardian *g)
     if (fd < 0) {
         return;
     }
-    if (!guardian_trusts(g, fd)) {
+    if (!guardian_is_trusted_client(g, fd)) {
         close(fd);
     } else if (g->daemon >= 0) {
-        answer_daemon(
-            g, fd, NULL, GUARDIAN_BUSY, NULL, "another daemon is connected to this guardian");
+        send_response(
+            g, fd, NULL, GUARDIAN_BUSY, NULL,
+            "another batond is already connected to baton-guardian");
         close(fd);
     } else {
         g->daemon = fd;
@@ -191,113 +190,117 @@ static void let_in(struct guardian *g)
 
 /* ---- Signals and children --------------------------------------------------------------- */
 
-static void reap(struct guardian *g)
+static void reap_children(struct guardian *g)
 {
     int status;
     pid_t pid;
 
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
         if (pid == g->logger) {
-            logger_died(g);
+            logger_disconnect(g);
         }
-        armed_group_reaped(g, pid, status, guardian_now_ms());
+        armed_group_on_child_exit(g, pid, status, guardian_now_ms());
     }
 }
 
-/* Asked to end while something is armed, it goes on until that has been disarmed or stopped:
- * at a shutdown the daemon ends as well, so the lease runs out and the service is stopped. */
-static void hear_signals(struct guardian *g)
+/* Handles pending signals. After SIGTERM the guardian keeps running until every group is disarmed
+ * or stopped: at a system shutdown the daemon exits too, so the lease expires and the service is
+ * stopped. */
+static void handle_signals(struct guardian *g)
 {
     struct signalfd_siginfo info;
 
     while (read(g->signals, &info, sizeof info) == (ssize_t)sizeof info) {
-        if (info.ssi_signo == SIGTERM && !g->leaving) {
-            g->leaving = true;
+        if (info.ssi_signo == SIGTERM && !g->exiting) {
+            g->exiting = true;
             if (armed_group_any_armed(g)) {
-                say(g, LOG_NOTICE, "asked to end, and will exit once no group is armed");
+                guardian_log(
+                    g, LOG_NOTICE, "received SIGTERM; will exit once no service needs supervision");
             }
         } else if (info.ssi_signo == SIGUSR2 && g->restart_listener < 0) {
-            g->leaving = g->restarting = true;
+            g->exiting = g->restarting = true;
         }
     }
-    reap(g);
+    reap_children(g);
 }
 
 /* ---- The loop --------------------------------------------------------------------------- */
 
-static void set_timer(const struct guardian *g)
+static void set_timer_to_next_deadline(const struct guardian *g)
 {
-    int64_t due_ms = watchdog_due_ms(g, guardian_now_ms());
+    int64_t due_ms = watchdog_next_feed_ms(g, guardian_now_ms());
     struct itimerspec when = {0};
 
     for (int i = 0; i < g->n_guarded; i++) {
-        int64_t each_ms = armed_group_due_ms(&g->guarded[i]);
+        int64_t each_ms = armed_group_next_timer_ms(&g->guarded[i]);
 
         due_ms = each_ms < due_ms ? each_ms : due_ms;
     }
     if (due_ms != GUARDIAN_NEVER_MS) {
-        due_ms = due_ms < 1 ? 1 : due_ms; /* 0 would switch it off */
+        due_ms = due_ms < 1 ? 1 : due_ms; /* 0 would disarm the timer */
         when.it_value.tv_sec = due_ms / 1000;
         when.it_value.tv_nsec = due_ms % 1000 * 1000000;
     }
     timerfd_settime(g->timer, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
-static void tick(struct guardian *g)
+static void handle_timers(struct guardian *g)
 {
-    uint64_t turns;
+    uint64_t expirations;
 
-    if (read(g->timer, &turns, sizeof turns) < 0) {
-        turns = 0; /* woken by something else; the clock is looked at all the same */
+    if (read(g->timer, &expirations, sizeof expirations) < 0) {
+        expirations = 0; /* the timer has not expired; check the deadlines anyway */
     }
     for (int i = 0; i < g->n_guarded; i++) {
-        armed_group_tick(g, &g->guarded[i], guardian_now_ms());
+        armed_group_handle_timer(g, &g->guarded[i], guardian_now_ms());
     }
-    watchdog_tick(g, guardian_now_ms());
+    watchdog_feed_if_due(g, guardian_now_ms());
 }
 
-void guardian_loop(struct guardian *g)
+void guardian_run_loop(struct guardian *g)
 {
-    while (!g->leaving || armed_group_any_armed(g) || g->successor >= 0) {
-        bool running = g->successor < 0; /* The state that a successor has got must not change. */
+    while (!g->exiting || armed_group_any_armed(g) || g->successor >= 0) {
+        /* During a restart, the state must not change after it was sent to the new guardian. */
+        bool running = g->successor < 0;
         struct pollfd wait[WAITS] = {
             [WAIT_TIMER] = {.fd = g->timer, .events = POLLIN},
             [WAIT_SIGNALS] = {.fd = g->signals, .events = POLLIN},
             [WAIT_DAEMON] = {.fd = running ? g->daemon : -1, .events = POLLIN},
             [WAIT_LISTENER] = {.fd = running ? g->listener : -1, .events = POLLIN},
             [WAIT_RESTART] =
-                {.fd = running && !armed_group_any_firing(g) ? g->restart_listener : -1,
+                {.fd = running && !armed_group_any_stop_running(g) ? g->restart_listener : -1,
                  .events = POLLIN},
             [WAIT_SUCCESSOR] = {.fd = g->successor, .events = POLLIN},
         };
 
-        set_timer(g);
+        set_timer_to_next_deadline(g);
         if (poll(wait, WAITS, -1) < 0 && errno != EINTR) {
-            say(g, LOG_ALERT, "poll: %s", strerrordesc_np(errno));
+            guardian_log(g, LOG_ALERT, "poll: %s", strerrordesc_np(errno));
         }
         if (wait[WAIT_SUCCESSOR].revents != 0) {
-            restart_read_acknowledgement(g);
+            restart_exit_if_successor_acked(g);
         }
         if (wait[WAIT_SIGNALS].revents != 0) {
-            hear_signals(g);
+            handle_signals(g);
         }
         if (wait[WAIT_DAEMON].revents != 0 || wait[WAIT_LISTENER].revents != 0) {
-            hear_daemon(g);
+            read_and_execute_requests(g);
         }
-        if (wait[WAIT_LISTENER].revents != 0) { /* it may be the one that just went */
-            let_in(g);
+        /* Accept after reading: the daemon may have just closed its old connection. */
+        if (wait[WAIT_LISTENER].revents != 0) {
+            accept_daemon_connection(g);
         }
         if (wait[WAIT_RESTART].revents != 0) {
-            restart_accept(g);
+            restart_accept_and_send_state(g);
         }
-        tick(g);
+        handle_timers(g);
         if (g->successor < 0) {
-            restart_save(g);
+            restart_save_state_to_file(g);
         }
-        if (g->restarting && armed_group_any_armed(g) && !armed_group_any_firing(g)) {
+        if (g->restarting && armed_group_any_armed(g) && !armed_group_any_stop_running(g)) {
             g->restarting = false;
-            restart_fork(g);
+            restart_fork_interim_guardian(g);
         }
     }
-    drop_daemon(g);
+    disconnect_daemon(g);
 }

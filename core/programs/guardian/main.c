@@ -1,12 +1,11 @@
-/* baton-guardian: stops the service of this node where its daemon can't.
+/* baton-guardian: stops the service on this node if batond can't.
  *
  *     baton-guardian --socket PATH [--log FILE] [--detach]
  *
- * Started by the daemon, with --detach, where there is none, or by the service manager when the
- * daemon connects to the socket that it has made. The second is better: a daemon's guardian lives
- * in the daemon's cgroup, and what kills all of that ("systemctl kill", MemoryMax=,
- * KillMode=control-group) takes the guardian too.
- */
+ * The service manager starts the guardian by socket activation; otherwise batond starts it with
+ * --detach if none is running. Socket activation is safer: a guardian that batond starts is in
+ * batond's cgroup, and dies when that cgroup is killed ("systemctl kill", MemoryMax=,
+ * KillMode=control-group). */
 #include "programs/guardian/internal.h"
 #include "system/socket_activation.h"
 #include "system/syscall_filter.h"
@@ -29,14 +28,14 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#define MAIN_STACK    (128 * 1024) /* touched at the start, so that it is there */
-#define MAIN_PRIORITY 50           /* of SCHED_RR */
+#define MAIN_STACK    (128 * 1024) /* bytes of stack that are prefaulted at startup */
+#define MAIN_PRIORITY 50           /* SCHED_RR priority */
 
 enum {
-    END_GOOD,
-    END_FAILED,
-    END_USAGE,
-    END_OTHER
+    STATUS_OK,
+    STATUS_FAILED,
+    STATUS_USAGE,
+    STATUS_ALREADY_RUNNING
 };
 
 struct options {
@@ -44,15 +43,15 @@ struct options {
     bool detach;
 };
 
-/* ---- Before it begins -------------------------------------------------------------------- */
+/* ---- Startup ---- */
 
-static int guardian_fail(const char *what, const char *where)
+static int report_errno(const char *what, const char *where)
 {
     dprintf(2, "baton-guardian: %s %s: %s\n", what, where, strerrordesc_np(errno));
-    return END_FAILED;
+    return STATUS_FAILED;
 }
 
-static bool read_options(int argc, char **argv, struct options *options)
+static bool parse_options(int argc, char **argv, struct options *options)
 {
     *options = (struct options){0};
     for (int i = 1; i < argc; i++) {
@@ -71,9 +70,9 @@ static bool read_options(int argc, char **argv, struct options *options)
            strlen(options->socket) < sizeof((struct sockaddr_un *)NULL)->sun_path;
 }
 
-/* One guardian for a socket, however many are started. The lock goes with the process: a child that
- * outlives it for a moment does not have it, as it would have one of flock(). */
-static int take_lock(struct guardian *g)
+/* Takes the lock file that allows only one guardian per socket. Unlike flock(), an fcntl() lock is
+ * not inherited by a child that briefly outlives the guardian. */
+static int acquire_single_instance_lock(struct guardian *g)
 {
     struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     char path[GUARDIAN_PATH_MAX + 8];
@@ -82,76 +81,77 @@ static int take_lock(struct guardian *g)
     snprintf(path, sizeof path, "%s.lock", g->socket_path);
     g->lock = fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        return guardian_fail("can't open", path);
+        return report_errno("can't open", path);
     }
     if (fcntl(fd, F_SETLK, &whole) != 0) {
         if (errno != EAGAIN && errno != EACCES) {
-            return guardian_fail("can't lock", path);
+            return report_errno("can't lock", path);
         }
-        dprintf(2, "baton-guardian: another guardian serves %s already\n", g->socket_path);
-        return END_OTHER;
+        dprintf(2, "baton-guardian: another guardian is already listening on %s\n", g->socket_path);
+        return STATUS_ALREADY_RUNNING;
     }
-    return END_GOOD;
+    return STATUS_OK;
 }
 
-/* Whoever made it starts only one of us. */
-static bool take_activated(struct guardian *g)
+/* Uses the socket passed by the service manager, if any. No lock is needed then, because the
+ * service manager starts only one guardian. */
+static bool use_activated_socket(struct guardian *g)
 {
     g->listener = socket_activation_fd();
     g->activated = g->listener >= 0 && fcntl(g->listener, F_SETFL, O_NONBLOCK) == 0;
     return g->activated;
 }
 
-static int guardian_listen_on(struct guardian *g)
+static int listen_on_socket(struct guardian *g)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
     snprintf(address.sun_path, sizeof address.sun_path, "%s", g->socket_path);
     g->listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    unlink(g->socket_path); /* of one that is dead: the lock is ours */
+    unlink(g->socket_path); /* holding the lock proves that an existing socket is stale */
     umask(0077);
     if (g->listener < 0 || bind(g->listener, (struct sockaddr *)&address, sizeof address) != 0 ||
         listen(g->listener, 16) != 0) {
-        return guardian_fail("can't listen on", g->socket_path);
+        return report_errno("can't listen on", g->socket_path);
     }
-    umask(0022); /* that of what it runs */
-    return END_GOOD;
+    umask(0022); /* the umask for the stop commands */
+    return STATUS_OK;
 }
 
-/* The three that it hears come by a descriptor; the others are no reason to leave. */
-static bool set_signals(struct guardian *g)
+/* Routes SIGTERM, SIGUSR2 and SIGCHLD to a signalfd, and ignores other terminating signals. */
+static bool set_up_signals(struct guardian *g)
 {
     static const int ignored[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGPIPE, SIGUSR1,
                                   SIGTSTP, SIGTTIN, SIGTTOU, SIGALRM};
-    sigset_t heard;
+    sigset_t handled;
 
     for (size_t i = 0; i < sizeof ignored / sizeof ignored[0]; i++) {
         signal(ignored[i], SIG_IGN);
     }
     signal(SIGCHLD, SIG_DFL);
-    sigemptyset(&heard);
-    sigaddset(&heard, SIGTERM);
-    sigaddset(&heard, SIGUSR2);
-    sigaddset(&heard, SIGCHLD);
-    sigprocmask(SIG_SETMASK, &heard, NULL);
-    g->signals = signalfd(-1, &heard, SFD_NONBLOCK | SFD_CLOEXEC);
+    sigemptyset(&handled);
+    sigaddset(&handled, SIGTERM);
+    sigaddset(&handled, SIGUSR2);
+    sigaddset(&handled, SIGCHLD);
+    sigprocmask(SIG_SETMASK, &handled, NULL);
+    g->signals = signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC);
     return g->signals >= 0;
 }
 
-/* Out of the daemon's session and process group; `ready_fd` gets a byte when the guardian is up, or
- * what failed is on stderr. Returns in the guardian only. */
-static int detach(int *ready_fd)
+/* Detaches from the daemon's session and process group; returns only in the detached process. The
+ * original process exits with the status byte written to `*ready_fd`; errors go to stderr. */
+static int detach_process(int *ready_fd)
 {
     unsigned char byte;
-    int ends[2], status = END_FAILED;
+    int ends[2], status = STATUS_FAILED;
     pid_t pid;
 
     if (pipe2(ends, O_CLOEXEC) != 0) {
-        exit(guardian_fail("can't make", "a pipe"));
+        exit(report_errno("can't create", "a pipe"));
     }
     pid = fork();
     if (pid < 0) {
-        exit(guardian_fail("can't", "fork"));
+        exit(report_errno("can't", "fork"));
     }
     if (pid > 0) {
         close(ends[1]);
@@ -163,16 +163,16 @@ static int detach(int *ready_fd)
     setsid();
     pid = fork();
     if (pid != 0) {
-        _exit(pid < 0 ? guardian_fail("can't", "fork") : END_GOOD);
+        _exit(pid < 0 ? report_errno("can't", "fork") : STATUS_OK);
     }
     close(ends[0]);
     *ready_fd = ends[1];
-    return chdir("/") == 0 ? END_GOOD : guardian_fail("can't go to", "/");
+    return chdir("/") == 0 ? STATUS_OK : report_errno("can't change directory to", "/");
 }
 
-/* ---- What keeps it going when nothing else does -------------------------------------------- */
+/* ---- Protection against memory pressure and CPU load ---- */
 
-static void touch_stack(void)
+static void prefault_stack(void)
 {
     volatile char stack[MAIN_STACK];
 
@@ -187,37 +187,42 @@ void guardian_become_realtime(struct guardian *g)
     struct sched_param priority = {.sched_priority = MAIN_PRIORITY};
 
     setrlimit(RLIMIT_MEMLOCK, &all);
-    touch_stack();
+    prefault_stack();
     if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0) {
-        say(g, LOG_WARNING, "its memory is not locked, and may be swapped out: %s",
+        guardian_log(
+            g, LOG_WARNING, "can't lock the guardian's memory, so it may be swapped out: %s",
             strerrordesc_np(errno));
     }
     if (sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority) != 0) {
-        say(g, LOG_WARNING, "runs at normal priority, and may be late on a busy machine: %s",
+        guardian_log(
+            g, LOG_WARNING,
+            "the guardian runs at normal priority, and may react late on a busy machine: %s",
             strerrordesc_np(errno));
     }
 }
 
-static void harden(struct guardian *g)
+static void set_oom_seccomp_and_realtime(struct guardian *g)
 {
     char why[160];
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
     if (fd < 0 || write(fd, "-1000", 5) != 5) {
-        say(g, LOG_WARNING, "may be killed when memory runs out: oom_score_adj: %s",
+        guardian_log(
+            g, LOG_WARNING,
+            "the guardian may be killed when memory runs out: can't set oom_score_adj: %s",
             strerrordesc_np(errno));
     }
     if (fd >= 0) {
         close(fd);
     }
     if (!syscall_filter_load(
-            why, sizeof why)) { /* before the lock: its library works on the heap */
-        say(g, LOG_WARNING, "%s", why);
+            why, sizeof why)) { /* before mlockall(), because libseccomp uses the heap */
+        guardian_log(g, LOG_WARNING, "%s", why);
     }
     guardian_become_realtime(g);
 }
 
-static void warn_of_cgroup(struct guardian *g)
+static void warn_if_in_daemon_cgroup(struct guardian *g)
 {
     char text[1024];
     int fd = open("/proc/self/cgroup", O_RDONLY | O_CLOEXEC);
@@ -228,30 +233,31 @@ static void warn_of_cgroup(struct guardian *g)
     }
     text[n > 0 ? n : 0] = 0;
     if (strstr(text, "batond") != NULL) {
-        say(g, LOG_WARNING,
-            "runs in the daemon's cgroup, and would be killed with it; give it a unit of its own, "
-            "baton-guardian(8) has one");
+        guardian_log(
+            g, LOG_WARNING,
+            "the guardian runs in batond's cgroup, and would be killed with it; run it in a "
+            "systemd unit of its own, see baton-guardian(8)");
     }
 }
 
-/* ---- Life ---------------------------------------------------------------------------------- */
+/* ---- Main program ---- */
 
-__attribute__((weak)) void guardian_started(void)
+__attribute__((weak)) void guardian_on_started(void)
 {
 }
 
-static void forget_stdio(struct guardian *g)
+static void redirect_stdio_to_null(struct guardian *g)
 {
     for (int fd = 0; fd <= 2; fd++) {
         dup2(g->null, fd);
     }
 }
 
-static int guardian_prepare(struct guardian *g, const struct options *options)
+static int init_guardian(struct guardian *g, const struct options *options)
 {
-    int rc = take_activated(g) ? END_GOOD : take_lock(g);
+    int rc = use_activated_socket(g) ? STATUS_OK : acquire_single_instance_lock(g);
 
-    if (rc != END_GOOD) {
+    if (rc != STATUS_OK) {
         return rc;
     }
     g->null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -261,15 +267,15 @@ static int guardian_prepare(struct guardian *g, const struct options *options)
             g->instance = (uint64_t)guardian_now_ms() << 20 | (uint64_t)getpid();
         }
     }
-    if (g->null < 3 || g->timer < 0 || !set_signals(g)) {
-        return guardian_fail("can't make", "descriptors");
+    if (g->null < 3 || g->timer < 0 || !set_up_signals(g)) {
+        return report_errno("can't create", "file descriptors");
     }
-    rc = g->activated ? END_GOOD : guardian_listen_on(g);
-    if (rc == END_GOOD && options->detach) {
-        forget_stdio(g); /* whoever reads its output waits for its end */
+    rc = g->activated ? STATUS_OK : listen_on_socket(g);
+    if (rc == STATUS_OK && options->detach) {
+        redirect_stdio_to_null(g); /* the caller reads the guardian's output until EOF */
     }
-    if (rc == END_GOOD && !logger_start(g)) {
-        rc = guardian_fail("can't start", "the process that writes the log");
+    if (rc == STATUS_OK && !logger_start(g)) {
+        rc = report_errno("can't start", "the logger process");
     }
     return rc;
 }
@@ -285,40 +291,41 @@ int main(int argc, char **argv)
         .watchdog = {.fd = -1}};
     struct guardian *g = &guardian;
     struct options options;
-    int ready_fd = -1, rc = END_GOOD;
+    int ready_fd = -1, rc = STATUS_OK;
 
-    if (!read_options(argc, argv, &options) || options.socket == NULL) {
+    if (!parse_options(argc, argv, &options)) {
         dprintf(
             2, "usage: baton-guardian --socket PATH [--log FILE] [--detach]\n"
-               "Paths are absolute; that of the socket has less than 108 bytes.\n");
-        return END_USAGE;
+               "Paths must be absolute, and the socket path shorter than 108 bytes.\n");
+        return STATUS_USAGE;
     }
     g->socket_path = options.socket;
     g->log_path = options.log;
     if (options.detach) {
-        rc = detach(&ready_fd);
+        rc = detach_process(&ready_fd);
     }
-    rc = rc == END_GOOD ? guardian_prepare(g, &options) : rc;
-    if (rc == END_GOOD) {
-        harden(g);
-        warn_of_cgroup(g);
-        rc = restart_take_over(g) ? END_GOOD : END_OTHER;
+    rc = rc == STATUS_OK ? init_guardian(g, &options) : rc;
+    if (rc == STATUS_OK) {
+        set_oom_seccomp_and_realtime(g);
+        warn_if_in_daemon_cgroup(g);
+        rc = restart_take_over_from_old_guardian(g) ? STATUS_OK : STATUS_ALREADY_RUNNING;
     }
     if (ready_fd >= 0) {
         unsigned char byte = (unsigned char)rc;
 
-        rc = write(ready_fd, &byte, 1) == 1 ? rc : END_FAILED;
+        rc = write(ready_fd, &byte, 1) == 1 ? rc : STATUS_FAILED;
         close(ready_fd);
     }
-    if (rc != END_GOOD) {
+    if (rc != STATUS_OK) {
         return rc;
     }
-    guardian_started();
-    guardian_loop(g);
+    guardian_on_started();
+    guardian_run_loop(g);
     watchdog_close(g);
-    if (!g->activated && g->restart_listener < 0) { /* else it may be a successor's by now */
+    /* After a restart the socket may already belong to the new guardian. */
+    if (!g->activated && g->restart_listener < 0) {
         unlink(options.socket);
     }
-    restart_close(g);
-    return END_GOOD;
+    restart_close_sockets(g);
+    return STATUS_OK;
 }

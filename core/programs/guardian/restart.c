@@ -1,17 +1,16 @@
-/* A restart of the guardian while a group is armed.
+/* Restarts the guardian while a group is armed.
  *
  * The service manager starts the new process only after the old one has exited, but an armed group
  * must never be without a guardian. So the old process forks and exits. Its child, the interim
- * guardian, does all that a guardian does until a successor connects to its restart socket:
+ * guardian, does the guardian's work until a successor connects to its restart socket:
  *
  *   interim    sends its state in a memfd, with the watchdog and the connection to batond, and
- *              reads no more requests. It still keeps its deadlines and feeds the watchdog.
+ *              reads no more requests. It still enforces deadlines and feeds the watchdog.
  *   successor  loads the state, and acknowledges with one byte.
- *   interim    exits. If the connection ends without the acknowledgement, it goes on as before.
+ *   interim    exits. If the connection ends without the acknowledgement, it resumes its work.
  *
- * A guardian that is killed hands nothing over, and batond may be killed with it. So under the
- * service manager the groups are also kept in a file of the runtime directory, which is in memory.
- */
+ * A guardian that is killed can't pass on its state, and batond may be killed with it. So under the
+ * service manager the groups are also saved to a file in the runtime directory (a tmpfs). */
 #include "programs/guardian/internal.h"
 
 #include <errno.h>
@@ -26,9 +25,9 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#define RESTART_FDS_MAX 3 /* the memfd, the watchdog, batond */
+#define RESTART_FDS_MAX 3 /* the memfd, the watchdog and the connection to batond */
 
-/* A restart follows an upgrade, so the next two are part of the protocol of GUARDIAN_VERSION. */
+/* A newer guardian may read the next two structs: changing them needs a new GUARDIAN_VERSION. */
 struct saved_guardian {
     struct guardian_head head;
     uint64_t instance;
@@ -38,9 +37,9 @@ struct saved_guardian {
     char watchdog_path[GUARDIAN_PATH_MAX];
 };
 
-struct saved_group { /* STOP_LIST_MAX bytes follow */
+struct saved_group { /* followed by the group's stop commands, STOP_LIST_MAX bytes */
     char name[GUARDIAN_NAME_MAX];
-    int64_t budget_ms, until_ms, epoch, fired_ms, over_ms, again_ms;
+    int64_t budget_ms, until_ms, epoch, fired_ms, finished_ms, retry_ms;
     uint32_t connection;
     int32_t state;
 };
@@ -50,8 +49,9 @@ union fd_buffer {
     char bytes[CMSG_SPACE(RESTART_FDS_MAX * sizeof(int))];
 };
 
-/* The directory of a socket that the service manager has made may not be ours to write. */
-static bool format_address(const struct guardian *g, struct sockaddr_un *address)
+/* Builds the address of the restart socket. With socket activation it is in the runtime directory,
+ * because the directory of the main socket may not be writable. */
+static bool build_restart_socket_address(const struct guardian *g, struct sockaddr_un *address)
 {
     const char *directory = g->activated ? getenv("RUNTIME_DIRECTORY") : NULL;
 
@@ -63,11 +63,11 @@ static bool format_address(const struct guardian *g, struct sockaddr_un *address
                directory != NULL ? directory : g->socket_path) < sizeof address->sun_path;
 }
 
-static void remove_socket(const struct guardian *g)
+static void unlink_restart_socket(const struct guardian *g)
 {
     struct sockaddr_un address;
 
-    if (format_address(g, &address)) {
+    if (build_restart_socket_address(g, &address)) {
         unlink(address.sun_path);
     }
 }
@@ -82,40 +82,44 @@ static void close_fd(int *fd)
 
 /* ---- The old process ---- */
 
-static bool listen_for_successor(struct guardian *g)
+static bool listen_for_new_guardian(struct guardian *g)
 {
     struct sockaddr_un address;
 
-    remove_socket(g);
+    unlink_restart_socket(g);
     g->restart_listener = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    return g->restart_listener >= 0 && format_address(g, &address) &&
+    return g->restart_listener >= 0 && build_restart_socket_address(g, &address) &&
            bind(g->restart_listener, (struct sockaddr *)&address, sizeof address) == 0 &&
            listen(g->restart_listener, 4) == 0;
 }
 
-void restart_fork(struct guardian *g)
+void restart_fork_interim_guardian(struct guardian *g)
 {
-    pid_t pid = listen_for_successor(g) ? fork() : -1;
+    pid_t pid = listen_for_new_guardian(g) ? fork() : -1;
 
     if (pid > 0) {
         _exit(EXIT_SUCCESS);
     }
     if (pid < 0) {
-        say(g, LOG_ALERT,
-            "can't start an interim guardian (%s), so the restart waits until no group is armed",
+        guardian_log(
+            g, LOG_ALERT,
+            "can't fork a temporary baton-guardian (%s), so its restart waits until it supervises "
+            "no service",
             strerrordesc_np(errno));
         close_fd(&g->restart_listener);
         return;
     }
-    logger_died(g); /* The logger is the parent's child. */
+    logger_disconnect(g); /* The old logger process was the parent's child, so start a new one. */
     logger_start(g);
     guardian_become_realtime(g);
-    say(g, LOG_NOTICE, "restarting; this process guards until the new one takes over");
+    guardian_log(
+        g, LOG_NOTICE,
+        "restarting; this interim process guards the service until the new guardian takes over");
 }
 
 /* ---- The interim guardian ---- */
 
-static bool write_groups(const struct guardian *g, int fd)
+static bool write_guarded_groups_to_fd(const struct guardian *g, int fd)
 {
     for (int i = 0; i < g->n_guarded; i++) {
         const struct guarded_group *from = &g->guarded[i];
@@ -125,8 +129,8 @@ static bool write_groups(const struct guardian *g, int fd)
             .until_ms = from->until_ms,
             .epoch = from->epoch,
             .fired_ms = from->fired_ms,
-            .over_ms = from->over_ms,
-            .again_ms = from->again_ms,
+            .finished_ms = from->finished_ms,
+            .retry_ms = from->retry_ms,
             .connection = from->connection,
             .state = (int32_t)from->state};
 
@@ -140,7 +144,7 @@ static bool write_groups(const struct guardian *g, int fd)
     return ftruncate(fd, lseek(fd, 0, SEEK_CUR)) == 0;
 }
 
-static bool send_state(const struct guardian *g, int groups)
+static bool send_state_to_new_guardian(const struct guardian *g, int groups)
 {
     struct saved_guardian saved = {
         .head = {.magic = GUARDIAN_MAGIC, .version = GUARDIAN_VERSION},
@@ -168,45 +172,48 @@ static bool send_state(const struct guardian *g, int groups)
     return sendmsg(g->successor, &message, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)sizeof saved;
 }
 
-void restart_accept(struct guardian *g)
+void restart_accept_and_send_state(struct guardian *g)
 {
     int groups;
 
     /* cppcheck-suppress nullPointer ; the address of the peer is optional */
+    /* cppcheck-suppress nullPointer ; accept4 allows NULL for the address */
     g->successor = accept4(g->restart_listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (g->successor < 0 || !guardian_trusts(g, g->successor)) {
+    if (g->successor < 0 || !guardian_is_trusted_client(g, g->successor)) {
         close_fd(&g->successor);
         return;
     }
     groups = memfd_create("baton-guardian", MFD_CLOEXEC);
-    if (groups < 0 || !write_groups(g, groups) || !send_state(g, groups)) {
-        say(g, LOG_ALERT, "can't send the state to the new guardian: %s", strerrordesc_np(errno));
+    if (groups < 0 || !write_guarded_groups_to_fd(g, groups) ||
+        !send_state_to_new_guardian(g, groups)) {
+        guardian_log(
+            g, LOG_ALERT, "can't send the state to the new guardian: %s", strerrordesc_np(errno));
         close_fd(&g->successor);
     }
     close_fd(&groups);
 }
 
-void restart_read_acknowledgement(struct guardian *g)
+void restart_exit_if_successor_acked(struct guardian *g)
 {
     char byte;
 
     if (recv(g->successor, &byte, 1, MSG_DONTWAIT) == 1) {
-        _exit(EXIT_SUCCESS); /* The watchdog stays on: the successor has it open. */
+        _exit(EXIT_SUCCESS); /* The watchdog stays enabled: the new guardian has it open. */
     }
     close_fd(&g->successor);
 }
 
-void restart_close(struct guardian *g)
+void restart_close_sockets(struct guardian *g)
 {
     if (g->restart_listener >= 0) {
-        remove_socket(g);
+        unlink_restart_socket(g);
         close_fd(&g->restart_listener);
     }
 }
 
 /* ---- The successor ---- */
 
-static bool read_groups(struct guardian *g, int fd, int count)
+static bool read_guarded_groups_from_fd(struct guardian *g, int fd, int count)
 {
     lseek(fd, 0, SEEK_SET);
     for (int i = 0; i < count; i++) {
@@ -228,13 +235,13 @@ static bool read_groups(struct guardian *g, int fd, int count)
         to->until_ms = saved.until_ms;
         to->epoch = saved.epoch;
         to->fired_ms = saved.fired_ms;
-        to->over_ms = saved.over_ms;
-        to->again_ms = saved.again_ms;
+        to->finished_ms = saved.finished_ms;
+        to->retry_ms = saved.retry_ms;
     }
     return true;
 }
 
-static bool receive_state(struct guardian *g, int from)
+static bool receive_old_guardian_state(struct guardian *g, int from)
 {
     struct saved_guardian saved;
     union fd_buffer control = {.bytes = {0}};
@@ -244,7 +251,7 @@ static bool receive_state(struct guardian *g, int from)
         .msg_control = &control,
         .msg_controllen = sizeof control};
     int fds[RESTART_FDS_MAX];
-    bool good;
+    bool ok;
 
     if (recvmsg(from, &message, MSG_CMSG_CLOEXEC | MSG_TRUNC) != (ssize_t)sizeof saved ||
         saved.head.magic != GUARDIAN_MAGIC || saved.head.version != GUARDIAN_VERSION ||
@@ -254,7 +261,7 @@ static bool receive_state(struct guardian *g, int from)
         return false;
     }
     memcpy(fds, control.bytes + CMSG_LEN(0), sizeof fds);
-    good = read_groups(g, fds[0], saved.n_groups);
+    ok = read_guarded_groups_from_fd(g, fds[0], saved.n_groups);
     close(fds[0]);
     g->instance = saved.instance;
     g->connection = saved.connection;
@@ -265,25 +272,25 @@ static bool receive_state(struct guardian *g, int from)
         g->watchdog.timeout_ms = saved.watchdog_timeout_ms;
         memcpy(g->watchdog.path, saved.watchdog_path, sizeof g->watchdog.path - 1);
     }
-    return good;
+    return ok;
 }
 
-/* -1: there is no interim guardian. */
-static int connect_to_interim(struct guardian *g)
+/* Connects to the old guardian that bridges a restart. Returns -1 if there is none. */
+static int connect_to_old_guardian(struct guardian *g)
 {
     struct sockaddr_un address;
     int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 
-    if (fd >= 0 && (!format_address(g, &address) ||
+    if (fd >= 0 && (!build_restart_socket_address(g, &address) ||
                     connect(fd, (struct sockaddr *)&address, sizeof address) != 0 ||
-                    !guardian_trusts(g, fd))) {
+                    !guardian_is_trusted_client(g, fd))) {
         close_fd(&fd);
     }
     return fd;
 }
 
-/* -1: there is no runtime directory, or the file can't be opened. */
-static int open_saved_groups(const struct guardian *g)
+/* Opens the file of saved groups. Returns -1 on error, or if there is no runtime directory. */
+static int open_guardian_state_file(const struct guardian *g)
 {
     const char *directory = g->activated ? getenv("RUNTIME_DIRECTORY") : NULL;
     char path[PATH_MAX];
@@ -295,24 +302,25 @@ static int open_saved_groups(const struct guardian *g)
     return open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 }
 
-/* An outdated deadline would stop a service that may run, so a failed write empties the file. */
-void restart_save(struct guardian *g)
+/* A failed write empties the file: an outdated deadline would stop a service without cause. */
+void restart_save_state_to_file(struct guardian *g)
 {
-    int fd = open_saved_groups(g);
+    int fd = open_guardian_state_file(g);
 
-    if (fd >= 0 && !write_groups(g, fd) && ftruncate(fd, 0) != 0) {
-        say(g, LOG_WARNING, "can't save the armed groups: %s", strerrordesc_np(errno));
+    if (fd >= 0 && !write_guarded_groups_to_fd(g, fd) && ftruncate(fd, 0) != 0) {
+        guardian_log(
+            g, LOG_WARNING, "can't save baton-guardian's state file: %s", strerrordesc_np(errno));
     }
     close_fd(&fd);
 }
 
-/* A stop that was under way begins again. */
-static void load_saved_groups(struct guardian *g)
+/* Loads the groups that a killed guardian has saved. An interrupted stop is run again. */
+static void load_guardian_state_file(struct guardian *g)
 {
-    int fd = open_saved_groups(g);
+    int fd = open_guardian_state_file(g);
 
     if (fd >= 0) {
-        read_groups(g, fd, GUARDIAN_GROUPS_MAX); /* up to the end of the file */
+        read_guarded_groups_from_fd(g, fd, GUARDIAN_GROUPS_MAX); /* reads until EOF */
         close(fd);
     }
     for (int i = 0; i < g->n_guarded; i++) {
@@ -322,37 +330,39 @@ static void load_saved_groups(struct guardian *g)
         }
     }
     if (armed_group_any_armed(g)) {
-        say(g, LOG_WARNING, "the previous guardian has died; its groups stay armed");
+        guardian_log(
+            g, LOG_WARNING, "the previous baton-guardian has died; this one supervises its groups");
     }
 }
 
-bool restart_take_over(struct guardian *g)
+bool restart_take_over_from_old_guardian(struct guardian *g)
 {
-    int fd = connect_to_interim(g);
-    bool good;
+    int fd = connect_to_old_guardian(g);
+    bool ok;
 
     if (fd < 0) {
-        load_saved_groups(g);
+        load_guardian_state_file(g);
         return true;
     }
-    good = receive_state(g, fd);
-    if (good) {
-        /* If this fails the interim guardian is gone, and its state is needed all the more. */
+    ok = receive_old_guardian_state(g, fd);
+    if (ok) {
+        /* If send() fails, the interim guardian has died; the received state is still used. */
         send(fd, "", 1, MSG_NOSIGNAL);
-        remove_socket(g);
-        say(g, LOG_NOTICE, "restarted, and took over from the previous process");
+        unlink_restart_socket(g);
+        guardian_log(g, LOG_NOTICE, "restarted, and took over from the previous process");
     }
     close(fd);
-    if (!good) {
-        /* It may have exited meanwhile, because no group is armed any more. */
-        fd = connect_to_interim(g);
-        good = fd < 0;
+    if (!ok) {
+        /* The interim guardian may have exited meanwhile, because no group is armed any more. */
+        fd = connect_to_old_guardian(g);
+        ok = fd < 0;
         close_fd(&fd);
     }
-    if (!good) {
-        say(g, LOG_ALERT,
-            "can't take over from the previous guardian, which goes on guarding; it exits once "
-            "the service has moved to another node");
+    if (!ok) {
+        guardian_log(
+            g, LOG_ALERT,
+            "can't take over from the previous guardian process, which stays in charge; it exits "
+            "once the service has moved to another node");
     }
-    return good;
+    return ok;
 }

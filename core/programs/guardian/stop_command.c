@@ -1,4 +1,4 @@
-/* A stage of the stop list as a child. */
+/* Runs one of the guardian's commands for stopping a service (stop, kill or sync) in a child. */
 #include "programs/guardian/internal.h"
 
 #include <errno.h>
@@ -9,20 +9,21 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The guardian is not to be killed for want of memory; what it runs may be. */
-static void become_killable(void)
+/* Resets oom_score_adj, so that a stop command does not inherit the guardian's OOM protection. */
+static void reset_oom_score(void)
 {
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
     if (fd >= 0) {
         if (write(fd, "0", 1) != 1) {
-            errno = 0; /* it stays as it is */
+            errno = 0; /* on failure the inherited OOM score stays */
         }
         close(fd);
     }
 }
 
-/* The script is not an argument, where `pkill -f` in a stop command would match it. */
+/* Executes the stop script. The script is passed in the environment, because `pkill -f` in a stop
+ * command would match it on the command line. */
 static void exec_script(const struct guarded_group *guarded, const char *stage)
 {
     char group[sizeof "BATON_GROUP=" + GUARDIAN_NAME_MAX], epoch[64];
@@ -33,7 +34,8 @@ static void exec_script(const struct guarded_group *guarded, const char *stage)
 
     snprintf(group, sizeof group, "BATON_GROUP=%s", guarded->name);
     snprintf(epoch, sizeof epoch, "BATON_EPOCH=%" PRId64, guarded->epoch);
-    snprintf(script, sizeof script, "BATON_SCRIPT=%s", stop_list_script(guarded->stop_list));
+    snprintf(
+        script, sizeof script, "BATON_SCRIPT=%s", stop_list_get_shell_script(guarded->stop_list));
     execle(
         "/bin/sh", "sh", "-c", "eval \"unset BATON_SCRIPT; $BATON_SCRIPT\"", "sh", stage,
         (char *)NULL, env);
@@ -52,12 +54,12 @@ static void prepare_child(int null, int errors)
     if (dup2(null, 0) != 0 || dup2(null, 1) != 1 || dup2(errors, 2) != 2 || chdir("/") != 0) {
         _exit(127);
     }
-    /* Before exec, which a dead disk may hold for ever: none must keep the socket and its lock. */
+    /* Close the socket and lock file now, because exec may block forever on a failed disk. */
     close_range(3, ~0U, 0);
-    become_killable();
+    reset_oom_score();
 }
 
-pid_t stop_command_run(struct guardian *g, const struct guarded_group *guarded, const char *stage)
+pid_t stop_command_spawn(struct guardian *g, const struct guarded_group *guarded, const char *stage)
 {
     pid_t pid = fork();
 
@@ -67,7 +69,7 @@ pid_t stop_command_run(struct guardian *g, const struct guarded_group *guarded, 
         _exit(127);
     }
     if (pid > 0) {
-        setpgid(pid, pid); /* whoever of the two is first */
+        setpgid(pid, pid); /* the child does the same; either process may run first */
     }
     return pid;
 }

@@ -1,17 +1,16 @@
-/* The hardware watchdog: what resets the machine where the guardian can't stop the service.
+/* The hardware watchdog, which resets the machine if the guardian can't stop the service.
  *
- * The daemon reckons that a service which is armed until U is gone, one way or the other, by
+ * The daemon assumes that a service which is armed until U has been stopped or reset by
  *
- *     over = U + the longer one of the guardian's budget and the watchdog's time T
+ *     limit = U + max(the guardian's time budget, the watchdog's timeout T)
  *
- * A device that was fed at F resets the machine at F + T. So it is fed at F only while
- * F + T <= over for each group that is armed, is being stopped, or could not be stopped. A guardian
- * that is stuck or killed does not feed at all, and its last F was within that bound. A group that
- * was stopped or is disarmed binds nothing.
+ * A device that was fed at time F resets the machine at F + T. So it is fed at F only if F + T <=
+ * limit for each group that is armed, is being stopped, or could not be stopped. A guardian that is
+ * stuck or killed does not feed at all, and its last F was within that bound. Stopped and disarmed
+ * groups impose no limit.
  *
- * Fed each third of T, and once more just before the bound, so that a stop has all of its
- * budget before the machine goes.
- */
+ * The device is fed every T/3, and once more just before the bound, so that a stop gets its whole
+ * time budget before the reset. */
 #include "programs/guardian/internal.h"
 #include "system/guardian/kernel.h"
 
@@ -26,9 +25,10 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#define WATCHDOG_EARLY_MS 20 /* before the bound */
+#define WATCHDOG_EARLY_MS 20 /* margin between the last watchdog keepalive and its deadline */
 
-int64_t watchdog_last_ms(const struct guardian *g)
+/* Returns the latest time at which the watchdog may still be fed. */
+static int64_t watchdog_feed_deadline_ms(const struct guardian *g)
 {
     int64_t last_ms = GUARDIAN_NEVER_MS;
 
@@ -37,20 +37,20 @@ int64_t watchdog_last_ms(const struct guardian *g)
         int64_t grace_ms = guarded->budget_ms > g->watchdog.configured_ms
                                ? guarded->budget_ms
                                : g->watchdog.configured_ms;
-        bool binds = guarded->state == GUARDIAN_ARMED || guarded->state == GUARDIAN_FIRING ||
-                     guarded->state == GUARDIAN_FAILED;
-        int64_t last_of_it_ms = guarded->until_ms + grace_ms - g->watchdog.timeout_ms;
+        bool sets_limit = guarded->state == GUARDIAN_ARMED || guarded->state == GUARDIAN_FIRING ||
+                          guarded->state == GUARDIAN_FAILED;
+        int64_t group_last_ms = guarded->until_ms + grace_ms - g->watchdog.timeout_ms;
 
-        if (binds && last_of_it_ms < last_ms) {
-            last_ms = last_of_it_ms;
+        if (sets_limit && group_last_ms < last_ms) {
+            last_ms = group_last_ms;
         }
     }
     return last_ms;
 }
 
-int64_t watchdog_due_ms(const struct guardian *g, int64_t now_ms)
+int64_t watchdog_next_feed_ms(const struct guardian *g, int64_t now_ms)
 {
-    int64_t last_ms = watchdog_last_ms(g);
+    int64_t last_ms = watchdog_feed_deadline_ms(g);
     int64_t next_ms = g->watchdog.fed_ms + g->watchdog.timeout_ms / 3;
 
     if (g->watchdog.fd < 0 || now_ms > last_ms) {
@@ -62,9 +62,9 @@ int64_t watchdog_due_ms(const struct guardian *g, int64_t now_ms)
     return next_ms <= last_ms ? next_ms : GUARDIAN_NEVER_MS;
 }
 
-void watchdog_tick(struct guardian *g, int64_t now_ms)
+void watchdog_feed_if_due(struct guardian *g, int64_t now_ms)
 {
-    if (now_ms < watchdog_due_ms(g, now_ms)) {
+    if (now_ms < watchdog_next_feed_ms(g, now_ms)) {
         return;
     }
     g->watchdog.fed_ms = now_ms;
@@ -72,7 +72,8 @@ void watchdog_tick(struct guardian *g, int64_t now_ms)
         g->watchdog.reported = false;
     } else if (!g->watchdog.reported) {
         g->watchdog.reported = true;
-        say(g, LOG_ALERT, "the watchdog %s can't be fed: %s", g->watchdog.path,
+        guardian_log(
+            g, LOG_ALERT, "can't write a keepalive to the watchdog %s: %s", g->watchdog.path,
             strerrordesc_np(errno));
     }
 }
@@ -83,15 +84,17 @@ void watchdog_close(struct guardian *g)
         return;
     }
     if (!armed_group_any_armed(g) && write(g->watchdog.fd, "V", 1) != 1) {
-        say(g, LOG_ALERT, "the watchdog %s can't be disarmed: %s", g->watchdog.path,
+        guardian_log(
+            g, LOG_ALERT, "the watchdog %s can't be disarmed: %s", g->watchdog.path,
             strerrordesc_np(errno));
     }
     close(g->watchdog.fd);
     g->watchdog = (struct watchdog){.fd = -1};
 }
 
-/* A real device; false: it does not take so short a time. Its own is whole seconds. */
-static bool set_device_time(struct watchdog *watchdog)
+/* Sets the timeout of a real device, in whole seconds. Returns false if the device does not support
+ * a timeout as short as the configured one. */
+static bool set_device_timeout(struct watchdog *watchdog)
 {
     int seconds = (int)(watchdog->configured_ms / 1000);
 
@@ -108,63 +111,69 @@ static const char *watchdog_open(struct guardian *g, const char *path, int64_t t
     struct stat info;
     int fd;
 
-    /* Before open(), which starts the device. */
-    if (stat(path, &info) == 0 && S_ISCHR(info.st_mode) && !kernel_is_own()) {
+    /* Check before open(), because opening the device starts its countdown. */
+    if (stat(path, &info) == 0 && S_ISCHR(info.st_mode) && !kernel_in_initial_namespaces()) {
         return KERNEL_SHARED_TEXT "; remove watchdog= from <guardian>";
     }
     fd = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) {
-        return errno == EBUSY ? "another program has the watchdog (systemd's RuntimeWatchdogSec?)"
-                              : "the watchdog can't be opened";
+        return errno == EBUSY
+                   ? "another program has the watchdog open (systemd's RuntimeWatchdogSec?)"
+                   : "the watchdog can't be opened";
     }
     g->watchdog =
         (struct watchdog){.fd = fd, .configured_ms = timeout_ms, .timeout_ms = timeout_ms};
     snprintf(g->watchdog.path, sizeof g->watchdog.path, "%s", path);
-    if (fstat(fd, &info) != 0 || (S_ISCHR(info.st_mode) && !set_device_time(&g->watchdog))) {
-        if (write(fd, "V", 1) == 1) { /* opening it has set it going, and nobody reckons with it */
+    if (fstat(fd, &info) != 0 || (S_ISCHR(info.st_mode) && !set_device_timeout(&g->watchdog))) {
+        if (write(fd, "V", 1) == 1) { /* open() started the countdown; disable it again */
             errno = 0;
         }
         close(fd);
         g->watchdog = (struct watchdog){.fd = -1};
-        return "the watchdog can't be set to that time; give it one that the device has";
+        return "the watchdog does not support the configured timeout; choose one that the device "
+               "supports";
     }
     return NULL;
 }
 
-/* Another time for the one that is open: no gap in which none is there. */
-static const char *watchdog_change(struct guardian *g, int64_t timeout_ms)
+/* Changes the watchdog's timeout without closing the device, so that protection has no gap. */
+static const char *watchdog_change_timeout(struct guardian *g, int64_t timeout_ms)
 {
     struct watchdog before = g->watchdog;
     struct stat info;
 
     g->watchdog.configured_ms = g->watchdog.timeout_ms = timeout_ms;
     if (fstat(g->watchdog.fd, &info) == 0 &&
-        (!S_ISCHR(info.st_mode) || set_device_time(&g->watchdog))) {
+        (!S_ISCHR(info.st_mode) || set_device_timeout(&g->watchdog))) {
         return NULL;
     }
     g->watchdog = before;
-    set_device_time(&g->watchdog);
-    return "the watchdog can't be set to that time, it keeps the one that it had";
+    set_device_timeout(&g->watchdog);
+    return "the watchdog does not support the new timeout, and keeps the previous one";
 }
 
-const char *watchdog_set(struct guardian *g, const char *path, int64_t timeout_ms, int64_t now_ms)
+const char *watchdog_configure(
+    struct guardian *g, const char *path, int64_t timeout_ms, int64_t now_ms)
 {
     const char *failed = NULL;
 
     if (g->watchdog.fd >= 0 && strcmp(path, g->watchdog.path) == 0) {
-        return timeout_ms != g->watchdog.configured_ms ? watchdog_change(g, timeout_ms) : NULL;
+        return timeout_ms != g->watchdog.configured_ms ? watchdog_change_timeout(g, timeout_ms)
+                                                       : NULL;
     }
     if (g->watchdog.fd >= 0 && armed_group_any_armed(g)) {
-        return "a group is armed: the watchdog can only be changed while no group is armed";
+        return "the watchdog device can't be changed while baton-guardian supervises a service";
     }
     watchdog_close(g);
     if (path[0] != 0) {
         failed = watchdog_open(g, path, timeout_ms);
     }
     if (g->watchdog.fd >= 0) {
-        say(g, LOG_NOTICE, "the watchdog %s is fed, it resets the machine after %" PRId64 " ms",
-            path, g->watchdog.timeout_ms);
-        watchdog_tick(g, now_ms);
+        guardian_log(
+            g, LOG_NOTICE,
+            "the watchdog %s is enabled; it resets the machine if not fed for %" PRId64 " ms", path,
+            g->watchdog.timeout_ms);
+        watchdog_feed_if_due(g, now_ms);
     }
     return failed;
 }

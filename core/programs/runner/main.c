@@ -1,9 +1,8 @@
-/* baton-runner: runs hooks and the programs of policies for a batond that is not root, so that they
- * are another user's than the daemon's keys, secrets and journal.
+/* baton-runner: runs hooks and the programs of policies for a batond that is not root, under a
+ * separate user that can't access the daemon's keys, secrets and journal.
  *
- * It is given a connection to the daemon, as its standard input, by a batond that is about to leave
- * root; or a socket by the service manager, see system/socket_activation.h. It has no option.
- */
+ * The runner gets either a connection on stdin, from a batond that is about to drop root, or a
+ * socket from the service manager (see system/socket_activation.h). It has no options. */
 #include "system/privileges.h"
 #include "system/runner/server.h"
 #include "system/socket_activation.h"
@@ -13,7 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static int runner_fail(const char *what)
+static int report_error(const char *what)
 {
     fprintf(stderr, "baton-runner: %s\n", what);
     return EXIT_FAILURE;
@@ -22,18 +21,19 @@ static int runner_fail(const char *what)
 int main(void)
 {
     struct baton_error error;
-    int given = socket_activation_fd();
+    int activated_fd = socket_activation_fd();
     char why[160];
 
     if (geteuid() == 0) {
-        return runner_fail("it runs programs without privileges, so don't start it as root");
+        return report_error("refusing to run as root: hooks must run without privileges");
     }
-    privileges_settle();
+    privileges_forbid_dumps_and_ambient();
     if (!syscall_filter_load(why, sizeof why)) {
-        runner_fail(why);
+        report_error(why);
     }
-    if (runner_serve(given >= 0 ? given : STDIN_FILENO, given >= 0, &error) != BATON_OK) {
-        return runner_fail(error.text);
+    if (runner_serve(activated_fd >= 0 ? activated_fd : STDIN_FILENO, activated_fd >= 0, &error) !=
+        BATON_OK) {
+        return report_error(error.text);
     }
     return EXIT_SUCCESS;
 }

@@ -1,5 +1,5 @@
-/* A child for one thing each: so that this process keeps its memory as it is, whatever a run
- * does with the child's. */
+/* Runs single jobs in child processes, so that simulated runs can't affect the memory of the parent
+ * process. */
 #include "internal.h"
 
 #include <errno.h>
@@ -11,17 +11,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-void child_begin(pid_t parent)
+void child_init(pid_t parent)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) {
         _exit(1);
     }
-    signal(SIGINT, SIG_IGN); /* the keys of its terminal are the parent's business */
+    signal(SIGINT, SIG_IGN); /* the parent handles Ctrl-C */
     signal(SIGPIPE, SIG_IGN);
 }
 
-static enum baton_err end_of(pid_t pid, struct baton_error *error)
+static enum baton_err wait_for_child(pid_t pid, struct baton_error *error)
 {
     int status = 0;
 
@@ -31,14 +31,14 @@ static enum baton_err end_of(pid_t pid, struct baton_error *error)
         return BATON_OK;
     }
     return baton_fail(
-        error, BATON_BUG, "a child was ended: %s",
+        error, BATON_BUG, "a child process of the fault simulation failed: %s",
         WIFSIGNALED(status) ? strsignal(WTERMSIG(status))
-                            : "it had no memory, or could not load the policy");
+                            : "the process ran out of memory, or could not load the policy");
 }
 
-/* `job` in a child, which has the other end of a pipe open until it ends. What this process is
- * told meanwhile reaches it through the limit. */
-static enum baton_err in_child(
+/* Runs `job` in a child process and waits for it; EOF on a pipe signals its exit. An interrupt is
+ * passed on to the child through the shared `limit`. */
+static enum baton_err run_in_child(
     void (*job)(void *arg), void *arg, const struct explore_setup *setup, struct limit *limit,
     struct baton_error *error)
 {
@@ -47,28 +47,29 @@ static enum baton_err in_child(
     int ends[2];
 
     if (pipe2(ends, O_CLOEXEC) != 0) {
-        return baton_fail(error, BATON_IO, "no pipe to a child: %s", strerror(errno));
+        return baton_fail(
+            error, BATON_IO, "can't create a pipe to a child process: %s", strerror(errno));
     }
     pid = fork();
     if (pid == 0) {
-        child_begin(parent);
+        child_init(parent);
         job(arg);
         _exit(0);
     }
     close(ends[1]);
     alive = (struct pollfd){.fd = ends[0], .events = POLLIN};
     while (pid > 0 && poll(&alive, 1, TICK_MS) <= 0) {
-        time_limit_interrupted(limit, setup);
+        time_limit_poll_interrupt(limit, setup);
     }
     close(ends[0]);
     return pid < 0 ? baton_fail(error, BATON_IO, "can't fork: %s", strerror(errno))
-                   : end_of(pid, error);
+                   : wait_for_child(pid, error);
 }
 
-/* ---- What there is to try ----------------------------------------------------------------- */
+/* ---- Building the fault list -------------------------------------------------------------- */
 
-struct scouted {
-    struct menu menu; /* first: what the caller has is this */
+struct list_job {
+    struct fault_list fault_list; /* must be first: the caller gets a pointer to this member */
     const struct explore_setup *setup;
     struct limit *limit;
     int64_t bound_ms;
@@ -76,64 +77,66 @@ struct scouted {
     struct baton_error error;
 };
 
-static void scout_in_child(void *arg)
+static void build_fault_list_in_child(void *arg)
 {
-    struct scouted *scouted = arg;
-    const struct explore_setup *setup = scouted->setup;
+    struct list_job *list_job = arg;
+    const struct explore_setup *setup = list_job->setup;
     struct player *player = calloc(1, sizeof *player);
 
-    scouted->err = player_init(player, setup, INT64_MAX / 4, &scouted->error);
-    player->limit = scouted->limit;
-    if (scouted->err == BATON_OK) {
+    list_job->err = player_init(player, setup, INT64_MAX / 4, &list_job->error);
+    player->limit = list_job->limit;
+    if (list_job->err == BATON_OK) {
         bool more = true;
 
-        player_begin(player, SEQUENCE_ONE);
-        while (more && run_controller(player->run) == NULL) { /* a shared group is taken first */
-            run_step(player->run, SCENARIO_TAIL_MS, &more, &scouted->error);
+        player_restore_initial_state(player, SEQUENCE_ONE);
+        /* simulate until one of the pooled controllers has acquired the group */
+        while (more && run_find_first_live_controller(player->run) == NULL) {
+            run_step(player->run, SCENARIO_TAIL_MS, &more, &list_job->error);
         }
-        scouted->bound_ms = setup->bound_ms > 0
-                                ? setup->bound_ms
-                                : explore_bound_ms(
-                                      policy_table(controller_policy(run_controller(player->run))),
-                                      setup->run.peers);
-        player->bound_ms = scouted->bound_ms;
-        scouted->err = fault_list_fill(&scouted->menu, player, &scouted->error);
+        list_job->bound_ms =
+            setup->bound_ms > 0
+                ? setup->bound_ms
+                : explore_max_recovery_ms(
+                      policy_table(controller_policy(run_find_first_live_controller(player->run))),
+                      setup->run.peers);
+        player->bound_ms = list_job->bound_ms;
+        list_job->err = fault_list_fill(&list_job->fault_list, player, &list_job->error);
     }
 }
 
-enum baton_err child_scout(
-    const struct explore_setup *setup, struct limit *limit, struct menu **menu, int64_t *bound_ms,
-    struct baton_error *error)
+enum baton_err child_build_fault_list(
+    const struct explore_setup *setup, struct limit *limit, struct fault_list **fault_list,
+    int64_t *bound_ms, struct baton_error *error)
 {
-    struct scouted *scouted = pages_new(sizeof *scouted, true);
+    struct list_job *list_job = pages_alloc(sizeof *list_job, true);
     enum baton_err err;
 
-    scouted->setup = setup;
-    scouted->limit = limit;
-    err = in_child(scout_in_child, scouted, setup, limit, error);
-    if (err == BATON_OK && scouted->err != BATON_OK) {
-        err = baton_fail(error, scouted->err, "%s", scouted->error.text);
+    list_job->setup = setup;
+    list_job->limit = limit;
+    err = run_in_child(build_fault_list_in_child, list_job, setup, limit, error);
+    if (err == BATON_OK && list_job->err != BATON_OK) {
+        err = baton_fail(error, list_job->err, "%s", list_job->error.text);
     }
     if (err != BATON_OK) {
-        pages_free(scouted, sizeof *scouted);
+        pages_free(list_job, sizeof *list_job);
         return err;
     }
-    *bound_ms = scouted->bound_ms;
-    *menu = &scouted->menu;
+    *bound_ms = list_job->bound_ms;
+    *fault_list = &list_job->fault_list;
     return BATON_OK;
 }
 
-void child_forget(struct menu *menu)
+void child_free_fault_list(struct fault_list *fault_list)
 {
-    pages_free((struct scouted *)(void *)menu, sizeof(struct scouted));
+    pages_free((struct list_job *)(void *)fault_list, sizeof(struct list_job));
 }
 
-/* ---- What was found ----------------------------------------------------------------------- */
+/* ---- Reporting a failure ------------------------------------------------------------------ */
 
 #define SCENARIO_TEXT_MAX (64 * 1024)
-#define REPORT_MORE_MS    300 /* beyond the time, to shorten it */
+#define REPORT_MORE_MS    300 /* time allowed beyond the search's limit, to shrink a failure */
 
-struct written { /* by the child that writes the scenario */
+struct report_job { /* shared with the child process that writes the failing scenario */
     const struct work *work;
     struct unit_result *found;
     struct explore_failure failure;
@@ -141,48 +144,50 @@ struct written { /* by the child that writes the scenario */
     char text[SCENARIO_TEXT_MAX];
 };
 
-static void report_in_child(void *arg)
+static void shrink_and_describe_failure(void *arg)
 {
-    struct written *written = arg;
-    const struct work *work = written->work;
-    struct unit_result *found = written->found;
-    struct explore_failure *failure = &written->failure;
+    struct report_job *report_job = arg;
+    const struct work *work = report_job->work;
+    struct unit_result *found = report_job->found;
+    struct explore_failure *failure = &report_job->failure;
     struct player *player = calloc(1, sizeof *player);
     char *text;
 
-    if (player_init(player, work->setup, work->bound_ms, &written->error) != BATON_OK) {
+    if (player_init(player, work->setup, work->bound_ms, &report_job->error) != BATON_OK) {
         _exit(1);
     }
     player->limit = work->limit;
-    time_limit_extend(work->limit, REPORT_MORE_MS);
-    failure->cut = !shrink(player, &found->sequence, &found->verdict);
-    text = scenario_writer_write(player, &found->sequence, &found->verdict, found->seed);
-    summary_write(
-        run_sim(player->run), &found->sequence, &found->verdict, failure->summary,
+    work->limit->at_ms += work->limit->at_ms > 0 ? REPORT_MORE_MS : 0;
+    failure->cut = !shrink_fault_sequence(player, &found->sequence, &found->verdict);
+    text = scenario_writer_format(player, &found->sequence, &found->verdict, found->seed);
+    summary_describe_failure(
+        run_get_simulator(player->run), &found->sequence, &found->verdict, failure->summary,
         sizeof failure->summary);
     failure->kind = found->verdict.kind;
     memcpy(failure->text, found->verdict.text, sizeof failure->text);
     failure->faults = found->sequence.n;
-    snprintf(written->text, sizeof written->text, "%s", text); /* one that is cut does not replay */
-    failure->replays = scenario_writer_replays(player, text, &found->verdict, &written->error);
-    failure->untried = !failure->replays && written->error.code == BATON_TIMEOUT;
+    /* a truncated scenario won't replay */
+    snprintf(report_job->text, sizeof report_job->text, "%s", text);
+    failure->replays =
+        scenario_writer_verify_replay(player, text, &found->verdict, &report_job->error);
+    failure->untried = !failure->replays && report_job->error.code == BATON_TIMEOUT;
 }
 
-enum baton_err child_report(
+enum baton_err child_build_failure_report(
     const struct work *work, struct unit_result *found, struct explore_failure *failure,
     struct baton_error *error)
 {
-    struct written *written = pages_new(sizeof *written, true);
+    struct report_job *report_job = pages_alloc(sizeof *report_job, true);
     enum baton_err err;
 
-    written->work = work;
-    written->found = found;
-    err = in_child(report_in_child, written, work->setup, work->limit, error);
+    report_job->work = work;
+    report_job->found = found;
+    err = run_in_child(shrink_and_describe_failure, report_job, work->setup, work->limit, error);
     if (err == BATON_OK) {
-        *failure = written->failure;
+        *failure = report_job->failure;
         failure->seed = found->seed;
-        failure->scenario = strdup(written->text);
+        failure->scenario = strdup(report_job->text);
     }
-    pages_free(written, sizeof *written);
+    pages_free(report_job, sizeof *report_job);
     return err;
 }

@@ -1,3 +1,4 @@
+/* Drives the fault search: all sequences of 1, 2, … faults, then random ones, then the report. */
 #include "sim/explore/explore.h"
 
 #include "internal.h"
@@ -6,24 +7,24 @@
 #include <string.h>
 #include <unistd.h>
 
-#define NOBODY_SERVES_MS 120000 /* at most, apart from the time that a stop and a start take */
-#define BATCH            32     /* units between two times that all learn what all have seen */
+#define OUTAGE_MAX_MS 120000 /* longest allowed outage, excluding stop and start times */
+#define BATCH         32     /* work units that run before the workers' visited states are merged */
 
 struct list {
-    struct stem *stem;
-    int64_t n, size;
+    struct prefix *prefix;
+    int64_t n;
 };
 
 struct search {
     const struct explore_setup *setup;
     struct explore_result *result;
     struct work work;
-    struct menu *menu;
-    struct seen *seen;
+    struct fault_list *fault_list;
+    struct visited_set *seen;
     struct limit *limit;
-    struct list cost[EXPLORE_FAULTS_MAX + 1]; /* stems by how many faults they have */
+    struct list cost[EXPLORE_FAULTS_MAX + 1]; /* fault sequences to extend, by fault count */
     int64_t began_ms, level_ms;
-    int64_t runs_before; /* of this pool */
+    int64_t runs_before; /* simulations run before the current search depth */
 };
 
 const char *explore_failure_name(enum explore_failure_kind kind)
@@ -31,77 +32,68 @@ const char *explore_failure_name(enum explore_failure_kind kind)
     static const char *const names[] = {
         [EXPLORE_SPLIT_BRAIN] = "split-brain", [EXPLORE_UNSAFE_START] = "unsafe-start",
         [EXPLORE_FROZEN] = "frozen",           [EXPLORE_NOT_SERVED] = "not-served",
-        [EXPLORE_LIVELOCK] = "restless",       [EXPLORE_LOST_DATA] = "lost-data",
-        [EXPLORE_BROKEN] = "broken",           [EXPLORE_FAILED_MOVE] = "failed-move",
+        [EXPLORE_LIVELOCK] = "livelock",       [EXPLORE_LOST_DATA] = "lost-data",
+        [EXPLORE_BROKEN] = "policy-error",     [EXPLORE_FAILED_MOVE] = "failed-move",
         [EXPLORE_BLOCKED] = "blocked",
     };
 
     return names[kind];
 }
 
-/* ---- The bound ---------------------------------------------------------------------------- */
+/* ---- Recovery bound ----------------------------------------------------------------------- */
 
-int64_t explore_bound_ms(const struct policy_table *table, const struct run_peers *peers)
+int64_t explore_max_recovery_ms(const struct policy_table *table, const struct sim_peers *peers)
 {
-    return NOBODY_SERVES_MS + policy_move_ms(table) + (peers != NULL ? 2 * peers->times.ttl_ms : 0);
+    return OUTAGE_MAX_MS + policy_max_move_duration_ms(table) +
+           (peers != NULL ? 2 * peers->times.ttl_ms : 0);
 }
 
-/* ---- Stems ---------------------------------------------------------------------------------- */
+/* ---- Prefixes ------------------------------------------------------------------------------- */
 
-static void list_add(struct list *list, const struct stem *stem)
-{
-    if (list->n == list->size) {
-        list->size = list->size == 0 ? 64 : list->size * 2;
-        list->stem = realloc(list->stem, sizeof list->stem[0] * (size_t)list->size);
-    }
-    list->stem[list->n++] = *stem;
-}
-
-static void list_free(struct list *list)
+static void fault_prefix_list_free(struct list *list)
 {
     int64_t i;
 
     for (i = 0; i < list->n; i++) {
-        free(list->stem[i].place_ms);
+        free(list->prefix[i].point_ms);
     }
-    free(list->stem);
+    free(list->prefix);
     memset(list, 0, sizeof *list);
 }
 
-static int cost_of(const struct stem *stem)
-{
-    return stem->n + (stem->start != SEQUENCE_ONE);
-}
-
-/* What a unit found on its way is where the next level begins. */
-static void take_leaves(struct search *search, const struct stem *from, struct unit_result *result)
+/* Queues the fault sequences that a work unit has tried, to be extended by one more fault. */
+static void queue_longer_fault_sequences(
+    struct search *search, const struct prefix *from, struct unit_result *result)
 {
     int i;
 
     for (i = 0; i < result->n_leaves; i++) {
         struct leaf *leaf = &result->leaf[i];
-        struct stem stem = *from;
+        struct prefix prefix = *from;
+        struct list *list;
         int cost;
 
         if (leaf->item >= 0) {
-            stem.step[stem.n].at_ms = leaf->at_ms;
-            stem.step[stem.n].repaired_ms = leaf->repaired_ms;
-            stem.step[stem.n++].item = leaf->item;
+            prefix.step[prefix.n].at_ms = leaf->at_ms;
+            prefix.step[prefix.n].repaired_ms = leaf->repaired_ms;
+            prefix.step[prefix.n++].item = leaf->item;
         }
-        stem.n_places = leaf->n_places;
-        stem.place_ms = leaf->place_ms;
-        cost = cost_of(&stem);
+        prefix.n_points = leaf->n_points;
+        prefix.point_ms = leaf->point_ms;
+        cost = prefix.n + (prefix.start != SEQUENCE_ONE);
         if (cost >= search->setup->faults) {
             continue;
         }
-        list_add(&search->cost[cost], &stem);
-        leaf->place_ms = NULL; /* now the stem's */
+        list = &search->cost[cost];
+        list->prefix = work_unit_grow_array(list->prefix, list->n, sizeof prefix);
+        list->prefix[list->n++] = prefix;
+        leaf->point_ms = NULL; /* ownership of the array has moved to `prefix` */
     }
 }
 
 /* ---- Progress -------------------------------------------------------------------------------- */
 
-static bool tick(void *arg, int64_t runs, int64_t units)
+static bool report_progress(void *arg, int64_t runs, int64_t units)
 {
     struct search *search = arg;
     const struct explore_setup *setup = search->setup;
@@ -117,14 +109,14 @@ static bool tick(void *arg, int64_t runs, int64_t units)
     if (setup->progress != NULL) {
         setup->progress(setup->progress_arg, done);
     }
-    return !time_limit_interrupted(search->limit, setup);
+    return !time_limit_poll_interrupt(search->limit, setup);
 }
 
-/* ---- A level --------------------------------------------------------------------------------- */
+/* ---- Levels ---------------------------------------------------------------------------------- */
 
-/* The results of a batch, in the order of the units. False where the search is over. Where the
- * time ended in one unit, a later one may have found something before. */
-static bool take_results(
+/* Merges the results of a batch of work units in order. Returns false if the search must end. A
+ * unit that hit the time limit does not end the merge: a later one may have found a failure. */
+static bool merge_work_unit_results(
     struct search *search, int64_t first, int64_t n, struct unit_result *results,
     struct unit_result *found)
 {
@@ -142,8 +134,8 @@ static bool take_results(
         for (k = 0; k < result->n_keys; k++) {
             visited_add(search->seen, result->key[k].key, result->key[k].takes_ms);
         }
-        if (search->work.stem != NULL) {
-            take_leaves(search, &search->work.stem[first + i], result);
+        if (search->work.prefix != NULL) {
+            queue_longer_fault_sequences(search, &search->work.prefix[first + i], result);
         }
         if (result->failed || result->broken) {
             *found = *result;
@@ -159,8 +151,8 @@ static bool take_results(
     return more;
 }
 
-/* All units of search->work. `found` is set where one failed. */
-static enum baton_err run_level(
+/* Runs all fault sequences of one search depth (search->work). Sets `found` if one fails. */
+static enum baton_err run_breadth_first_level(
     struct search *search, struct unit_result *found, struct baton_error *error)
 {
     struct work *work = &search->work;
@@ -178,9 +170,10 @@ static enum baton_err run_level(
     while (err == BATON_OK && more && first < work->n_units) {
         int64_t n = work->n_units - first < BATCH ? work->n_units - first : BATCH;
 
-        err = worker_pool_do(worker_pool, first, first + n, results, tick, search, error);
+        err = worker_pool_run_work_units(
+            worker_pool, first, first + n, results, report_progress, search, error);
         if (err == BATON_OK || err == BATON_REFUSED) {
-            more = take_results(search, first, n, results, found);
+            more = merge_work_unit_results(search, first, n, results, found);
         }
         for (i = 0; i < n; i++) {
             work_unit_result_fini(&results[i]);
@@ -195,61 +188,53 @@ static enum baton_err run_level(
     if (err == BATON_OK && first < work->n_units) {
         search->result->complete = false;
     }
-    tick(search, worker_pool == NULL ? 0 : search->result->done.runs - search->runs_before, first);
+    report_progress(search, search->result->done.runs - search->runs_before, first);
     worker_pool_free(worker_pool);
     free(results);
     return err;
 }
 
-static bool is_over(const struct search *search, const struct unit_result *found)
+static bool is_search_done(const struct search *search, const struct unit_result *found)
 {
     return found->failed || found->broken || search->result->interrupted ||
            !search->result->complete;
 }
 
-static enum baton_err run_levels(
+static enum baton_err run_breadth_first_search(
     struct search *search, struct unit_result *found, struct baton_error *error)
 {
     const struct explore_setup *setup = search->setup;
-    struct stem bare[SEQUENCE_STARTS] = {
+    struct prefix bare[SEQUENCE_STARTS] = {
         {.start = SEQUENCE_ONE}, {.start = SEQUENCE_NONE}, {.start = SEQUENCE_TWO}};
     enum baton_err err;
     int level;
 
-    search->work.stem = bare;
-    search->work.n_units = setup->faults == 0             ? 1 /* the others are faults */
+    search->work.prefix = bare;
+    /* Starting with no node or two nodes serving counts as a fault. */
+    search->work.n_units = setup->faults == 0             ? 1
                            : setup->run.site->n_nodes > 1 ? SEQUENCE_STARTS
                                                           : SEQUENCE_STARTS - 1;
-    search->work.bare = search->work.places = true;
-    err = run_level(search, found, error);
+    search->work.bare = search->work.keep_points = true;
+    err = run_breadth_first_level(search, found, error);
     search->work.bare = false;
-    for (level = 1; level <= setup->faults && err == BATON_OK && !is_over(search, found); level++) {
-        struct list *stems = &search->cost[level - 1];
+    for (level = 1; level <= setup->faults && err == BATON_OK && !is_search_done(search, found);
+         level++) {
+        struct list *prefixes = &search->cost[level - 1];
 
         search->result->done.level = level;
-        search->work.stem = stems->stem;
-        search->work.n_units = stems->n;
-        search->work.places = level < setup->faults;
-        err = run_level(search, found, error);
-        list_free(stems);
+        search->work.prefix = prefixes->prefix;
+        search->work.n_units = prefixes->n;
+        search->work.keep_points = level < setup->faults;
+        err = run_breadth_first_level(search, found, error);
+        fault_prefix_list_free(prefixes);
     }
-    search->work.stem = NULL;
+    search->work.prefix = NULL;
     return err;
 }
 
-static enum baton_err run_seeds(
-    struct search *search, struct unit_result *found, struct baton_error *error)
-{
-    search->result->done.level = 0;
-    search->result->done.random = true;
-    search->work.stem = NULL;
-    search->work.n_units = (search->setup->seeds + UNIT_SEEDS - 1) / UNIT_SEEDS;
-    return run_level(search, found, error);
-}
+/* ---- The whole search ------------------------------------------------------------------------ */
 
-/* ---- All of it ------------------------------------------------------------------------------- */
-
-static void explore_prepare(struct search *search, const struct explore_setup *setup)
+static void init_search(struct search *search, const struct explore_setup *setup)
 {
     search->setup = setup;
     search->began_ms = worker_pool_now_ms();
@@ -266,28 +251,17 @@ static void explore_prepare(struct search *search, const struct explore_setup *s
     }
 }
 
-static enum baton_err report(
-    struct search *search, struct unit_result *found, struct baton_error *error)
-{
-    if (found->broken) {
-        return baton_fail(error, BATON_BUG, "a run could not be played: %s", found->verdict.text);
-    }
-    search->result->failed = found->failed;
-    return found->failed ? child_report(&search->work, found, &search->result->failure, error)
-                         : BATON_OK;
-}
-
-/* How it ended, whatever was under way then. */
-static void sum_up(const struct search *search)
+/* Stores in the result how long the search took, and whether it was complete or interrupted. */
+static void finish_search_result(const struct search *search)
 {
     struct explore_result *result = search->result;
 
     result->took_ms = worker_pool_now_ms() - search->began_ms;
-    result->interrupted = time_limit_interrupted(search->limit, search->setup);
+    result->interrupted = time_limit_poll_interrupt(search->limit, search->setup);
     result->complete = result->complete && !result->interrupted;
     snprintf(
-        result->endless, sizeof result->endless, "%s",
-        result->failed ? "" : time_limit_blamed(search->limit));
+        result->livelock, sizeof result->livelock, "%s",
+        result->failed ? "" : time_limit_get_abort_reason(search->limit));
 }
 
 enum baton_err explore(
@@ -301,27 +275,35 @@ enum baton_err explore(
     memset(result, 0, sizeof *result);
     result->complete = true;
     search.result = result;
-    explore_prepare(&search, setup);
-    err = child_scout(setup, search.limit, &search.menu, &search.work.bound_ms, error);
+    init_search(&search, setup);
+    err = child_build_fault_list(
+        setup, search.limit, &search.fault_list, &search.work.bound_ms, error);
     if (err != BATON_OK) {
         goto out;
     }
-    result->omits_unkillable = !explore_tries_unkillable(setup);
+    result->omits_unkillable = !explore_tries_unkillable_process(setup);
     result->bound_ms = search.work.bound_ms;
-    search.work.menu = search.menu;
-    err = run_levels(&search, found, error);
-    if (err == BATON_OK && !is_over(&search, found) && setup->seeds > 0) {
-        err = run_seeds(&search, found, error);
+    search.work.fault_list = search.fault_list;
+    err = run_breadth_first_search(&search, found, error);
+    if (err == BATON_OK && !is_search_done(&search, found) && setup->seeds > 0) {
+        result->done.level = 0;
+        result->done.random = true;
+        search.work.n_units = (setup->seeds + UNIT_SEEDS - 1) / UNIT_SEEDS;
+        err = run_breadth_first_level(&search, found, error);
     }
-    if (err == BATON_OK) {
-        err = report(&search, found, error);
+    if (err == BATON_OK && found->broken) {
+        err = baton_fail(
+            error, BATON_BUG, "a simulation run could not be executed: %s", found->verdict.text);
+    } else if (err == BATON_OK && found->failed) {
+        result->failed = true;
+        err = child_build_failure_report(&search.work, found, &result->failure, error);
     }
 out:
-    sum_up(&search);
+    finish_search_result(&search);
     for (i = 0; i <= EXPLORE_FAULTS_MAX; i++) {
-        list_free(&search.cost[i]);
+        fault_prefix_list_free(&search.cost[i]);
     }
-    child_forget(search.menu);
+    child_free_fault_list(search.fault_list);
     visited_free(search.seen);
     time_limit_free(search.limit);
     free(found);

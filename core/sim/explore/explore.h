@@ -1,36 +1,32 @@
-/* The explorer: what could go wrong that nobody wrote down?
+/* The explorer: searches for fault sequences that make a policy fail.
  *
- * It runs a policy against faults at the points where something is decided: each fault at
- * each point, then two at a time and so on up to `faults`, then random ones by seed, and
- * checks that no two nodes ever serve, that no invariant breaks, and that the group serves
- * again within its bound once the faults have stopped.
+ * It injects each fault at each decision point, then all pairs of faults and so on up to `faults`,
+ * and then random sequences. It checks that two nodes never serve at once, that no invariant
+ * breaks, and that the group serves again within the recovery bound after the faults have ended.
  *
- * The shape of a run. It starts with one node serving (or none, or two: that counts as a
- * fault). Faults strike at *places*: the moments right after something was decided
- * (run_points), and the moment when all that follows has come to rest. A run is at rest when
- * no plan is under way, no probe is in doubt and each one that is made at least every
- * EXPLORE_PATIENCE_MS has been made anew; what takes longer (a failback after ten minutes, a
- * probe once a minute) is not waited for. At rest, or EXPLORE_FAULT_MAX_MS after the last
- * fault, everything that is still broken is repaired, and from there the group must serve
- * again within the bound, or be on hold for an operator for a reason that the design has.
- * The run ends when it is at rest again.
+ * A run starts with one node serving; a start with none or two counts as a fault. Faults are
+ * injected at *injection points*: directly after each decision point (run_count_decision_points),
+ * and when the run has settled. A run has *settled* when no move is in progress, no probe is
+ * changing its status, and each probe with an interval of up to EXPLORE_PATIENCE_MS has run again.
+ * Anything slower (a failback after ten minutes, a probe once a minute) is not waited for. Once the
+ * run has settled, or EXPLORE_FAULT_MAX_MS after the last fault, all remaining faults are repaired.
+ * The group must then serve again within the bound, or be blocked for a legitimate reason that
+ * needs an operator. The run ends when it has settled again.
  *
- * How: level by level. A stem is a list of (place, fault); it is played once, each of its
- * places is kept as a copy of the memory (base/memory.h), and fault after fault is tried from
- * the copy. A run that comes to a state (run_digest) from which another one went on before
- * ends there. Stems and results are kept in their order, and what other stems have seen is
- * learned between two batches of them only, so the outcome does not depend on how many
- * workers there are.
+ * The search is breadth-first. A *prefix* is a list of (injection point, fault). It is run once, a
+ * checkpoint of the memory (base/memory.h) is saved at each of its injection points, and each fault
+ * is tried from each checkpoint. A run ends early when it reaches a state (run_hash_state) that
+ * another run has already explored. Prefixes and results are processed in order, and visited states
+ * are shared only between batches, so the result does not depend on the number of workers.
  *
- * What is not tried, because no policy can do anything about it: a fence that reports success
- * and lies (what a fence reports is what confirms a node out), a command of the operator that
- * confirms what is not true, a process outside its unit if its resource has no port, and faults of
- * what only the clients see. A run is not judged any more once it has come to what self-fencing on
- * Windows does not cover (`beyond_watcher` in sim.h); `baton simulate` shows the harm.
+ * Some faults are not tried, because no policy can handle them: a fence that falsely reports
+ * success (that report is what makes a node clear), a false confirmation by the operator, a process
+ * outside its unit if its resource has no port, and faults that only clients can see. A run is no
+ * longer checked once it leaves what self-fencing on Windows covers (`beyond_watcher` in sim.h);
+ * `baton simulate` shows the consequences.
  *
- * Forks workers; blocks; for command lines and child processes only, never in the daemon's
- * own loop.
- */
+ * The explorer forks workers and blocks. Call it only from a command or a child process, never from
+ * the daemon's event loop. */
 #ifndef BATON_SIM_EXPLORE_EXPLORE_H
 #define BATON_SIM_EXPLORE_EXPLORE_H
 
@@ -43,90 +39,88 @@
 #define EXPLORE_DEPTH        64
 #define EXPLORE_PATIENCE_MS  15000
 #define EXPLORE_FAULT_MAX_MS 60000
-#define EXPLORE_MOVES_SPARE                                                                        \
-    2 /* moves beside one there and one back for each fault; a line                                \
-         that loses packets counts twice */
+#define EXPLORE_MOVES_SPARE  2 /* service moves allowed beyond those that the faults explain */
 
 struct explore_progress {
-    int level;   /* faults at once */
-    bool random; /* by seed, after all levels */
+    int level;   /* current search depth: faults per simulation */
+    bool random; /* the systematic search is done, and random fault sequences are tried */
     int64_t runs, tasks_done, tasks;
-    int64_t states; /* different digests seen */
+    int64_t states; /* number of distinct states visited */
     int64_t pruned;
-    double runs_a_second, left_s; /* left: of this level */
+    double runs_a_second, left_s; /* left_s: estimated seconds until this search depth is done */
 };
 
 struct explore_setup {
-    struct run_setup run; /* scenario, seed and quiet are the explorer's */
-    int faults;           /* so many at once; 2 by default, at most EXPLORE_FAULTS_MAX */
-    int depth;            /* places in one run after which no more faults are tried; 0: default */
-    int64_t seeds;        /* random runs after it */
+    struct run_setup run; /* simulation settings; the search sets scenario, seed and quiet */
+    int faults;           /* faults per run; 2 by default, at most EXPLORE_FAULTS_MAX */
+    int depth;            /* fault injection points per simulation; 0: EXPLORE_DEPTH */
+    int64_t seeds;        /* number of random runs after the systematic search */
     uint64_t first_seed;
-    int jobs;                          /* 0: as many as there are cores */
-    int64_t time_ms;                   /* stop after so long and say so; 0: when all is done.
-                                          What was found then has a moment more to be written */
-    int64_t bound_ms;                  /* to serve again in; 0: computed from the policy */
-    bool unpruned;                     /* play every run to its end: for tests of the pruning */
-    const volatile sig_atomic_t *stop; /* not 0: end now; may be NULL */
+    int jobs;         /* worker processes; 0: one per core */
+    int64_t time_ms;  /* time limit; 0: none. Reporting a failure may take slightly longer */
+    int64_t bound_ms; /* longest allowed recovery time; 0: computed from the policy */
+    bool unpruned;    /* don't skip visited states; to test the pruning */
+    const volatile sig_atomic_t *stop; /* non-zero interrupts the search; may be NULL */
     void (*progress)(void *arg, const struct explore_progress *progress); /* may be NULL */
     void *progress_arg;
 };
 
 enum explore_failure_kind {
-    EXPLORE_SPLIT_BRAIN = 0, /* at some instant two nodes served */
-    EXPLORE_UNSAFE_START,    /* a resource was started while another node was not stopped, or could
-                                write */
-    EXPLORE_FROZEN,          /* an invariant of the group broke */
-    EXPLORE_NOT_SERVED,  /* faults stopped, a healthy node is there, and nobody serves in time */
-    EXPLORE_LIVELOCK,    /* it serves, but goes on moving though nothing happens */
-    EXPLORE_LOST_DATA,   /* a fence or stop hit a node that no step of a plan names */
-    EXPLORE_BROKEN,      /* the policy broke a rule or a cap, or diverged */
-    EXPLORE_FAILED_MOVE, /* a move was undone after the grant, though nothing was ever wrong
-                            with the node that should take over: then none can succeed */
-    EXPLORE_BLOCKED,     /* the group ends on hold though nothing ever happened: every run would,
-                            whatever strikes, so none of them tests anything */
+    EXPLORE_SPLIT_BRAIN = 0, /* two nodes served at the same instant */
+    /* a resource was started while another node was not stopped, or could still write */
+    EXPLORE_UNSAFE_START,
+    EXPLORE_FROZEN,     /* an invariant of the group broke */
+    EXPLORE_NOT_SERVED, /* a healthy node was available, but nobody served within the bound */
+    EXPLORE_LIVELOCK,   /* the group keeps moving without a new fault */
+    EXPLORE_LOST_DATA,  /* a fence or stop command hit another node than the intended one */
+    EXPLORE_BROKEN,     /* the policy broke an engine rule, hit a limit or looped endlessly */
+    /* a failover was rolled back although no fault had affected its target node, so no failover can
+     * succeed */
+    EXPLORE_FAILED_MOVE,
+    /* the group waits for an operator even without a fault, so the search would test nothing */
+    EXPLORE_BLOCKED,
 };
 
 struct explore_failure {
     enum explore_failure_kind kind;
-    char text[GROUP_TEXT_MAX * 2];    /* what went wrong, when, on which node */
-    char summary[GROUP_TEXT_MAX * 6]; /* the faults and their result, a sentence and a line each */
-    int faults;                       /* so many actions it takes */
-    uint64_t seed;                    /* of the random run that found it; 0: none did */
-    bool replays;   /* it was seen to fail again; false is a bug, unless it is `untried` */
-    bool untried;   /* the time ended before it was played again */
-    bool cut;       /* the time ended before it was as short as could be found */
-    char *scenario; /* Lua text that shows it */
+    char text[GROUP_TEXT_MAX * 2];    /* what failed, when, and on which node */
+    char summary[GROUP_TEXT_MAX * 6]; /* two lines: the injected faults, and their result */
+    int faults;                       /* number of actions in the failing fault sequence */
+    uint64_t seed;                    /* seed of the random run that failed; 0: not a random run */
+    bool replays;   /* the scenario reproduced the failure; false is a bug unless `untried` */
+    bool untried;   /* the time limit hit before the failure's replay finished */
+    bool cut;       /* the time limit hit before the fault sequence was minimised */
+    char *scenario; /* Lua scenario that reproduces the failure */
 };
 
 struct explore_result {
     struct explore_progress done;
     int64_t points, took_ms, bound_ms;
-    bool complete;    /* all of `faults` was tried within the time */
-    bool interrupted; /* by `stop` */
-    /* The time ended in a run that made plan after plan: what it kept doing. Else "". */
-    char endless[GROUP_TEXT_MAX];
-    bool omits_unkillable; /* see explore_tries_unkillable */
-    int64_t waits; /* runs that ended with the group on hold for an operator, as it should */
+    bool complete;    /* the systematic search finished within the time limit */
+    bool interrupted; /* the search was ended by `stop` */
+    /* Describes the endless failovers of a simulation that the time limit aborted; else "". */
+    char livelock[GROUP_TEXT_MAX];
+    bool omits_unkillable; /* no process that survives a kill was simulated */
+    int64_t waits;         /* simulations that ended rightly waiting for an operator */
     bool failed;
-    struct explore_failure failure; /* the shortest one */
+    struct explore_failure failure; /* the shortest failure found */
 };
 
-/* BATON_OK also where a failure was found (`result->failed`). Frees what `result` holds:
- * explore_result_fini. BATON_BUG where a worker died: the error says what it played. */
+/* Runs the search. Returns BATON_OK even if it finds a failure (`result->failed`), and BATON_BUG,
+ * naming the fault, if a worker crashed. Free `result` with explore_result_fini. */
 enum baton_err explore(
     const struct explore_setup *setup, struct explore_result *result, struct baton_error *error);
 void explore_result_fini(struct explore_result *result);
 
-/* Is a process that survives a kill among the faults? Not for peers without a watchdog: nothing
- * can end it when the lease runs out, whatever the policy is. */
-bool explore_tries_unkillable(const struct explore_setup *setup);
+/* Returns true if the faults include a process that survives a kill. They don't for peers without a
+ * watchdog, where no policy could end that process when the lease expires. */
+bool explore_tries_unkillable_process(const struct explore_setup *setup);
 
 const char *explore_failure_name(enum explore_failure_kind kind);
 
-/* How long a group with these rules may leave a server idle that could serve: two minutes, and its
- * stop and start actions with all their attempts; among peers also twice the lease. `peers` is NULL
- * if there are none. */
-int64_t explore_bound_ms(const struct policy_table *table, const struct run_peers *peers);
+/* Returns the longest time for which a group may leave a usable node idle: two minutes, plus its
+ * stop and start actions with all retries, plus twice the lease's ttl in peer mode. `peers` is NULL
+ * outside peer mode. */
+int64_t explore_max_recovery_ms(const struct policy_table *table, const struct sim_peers *peers);
 
 #endif

@@ -1,14 +1,13 @@
-/* What might go wrong, for one group: every kind of fault of the simulated world for each
- * node, thing, link and effect that the policy can notice, kills of the daemon, and the
- * operator's commands. */
+/* Builds the list of actions to try for one group: every simulated fault for each node, resource,
+ * link and effect that the policy can notice, kills of the daemon, and operator commands. */
 #include "internal.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* Each kind with the sizes that are tried; in this order. A lying fence is left out: what a
- * fence reports is what confirms a node out. */
-static const struct menu_portion portions[] = {
+/* The fault kinds and magnitudes to try, in order. SIM_FENCE_LIES is omitted: Baton has to trust a
+ * fence that reports success. */
+static const struct fault_spec specs[] = {
     {SIM_CRASH, 0},          {SIM_HANG, 0},
     {SIM_CRASH_SERVICE, 0},  {SIM_HANG_DISK, 0},
     {SIM_REFUSE_LOGIN, 0},   {SIM_REPLACE, 0},
@@ -27,44 +26,46 @@ static const struct menu_portion portions[] = {
     {SIM_VETO, 0},           {SIM_FILL_DISK, 0},
     {SIM_POSTPONE, 1.5},     {SIM_POSTPONE, 12},
 };
-#define N_PORTIONS (sizeof portions / sizeof portions[0])
+#define N_FAULT_SPECS (sizeof specs / sizeof specs[0])
 
-/* The longer stop and the longer wait in the queue exceed the default timeouts. */
-static const struct menu_portion lifecycle_portions[] = {
+/* The longer stop time and the longer wait in systemd's job queue exceed the default timeouts. */
+static const struct fault_spec lifecycle_specs[] = {
     {SIM_SHUT_DOWN, 0},        {SIM_DELAY_WRITES, 0},  {SIM_CRASH_LOOP, 0},   {SIM_FAIL_UNIT, 0},
     {SIM_RUN_OUTSIDE_UNIT, 0}, {SIM_SLOW_START, 45},   {SIM_SLOW_STOP, 20},   {SIM_SLOW_STOP, 90},
     {SIM_QUEUE_START, 45},     {SIM_QUEUE_START, 400}, {SIM_SURVIVE_STOP, 0}, {SIM_SURVIVE_KILL, 0},
 };
 
-#define POWER ".power" /* the thing that a fence switches off */
+#define POWER ".power" /* marks the effect names of power fencing, as in "server01.power.off" */
 
-/* ---- One action after another -------------------------------------------------------------- */
+/* ---- Adding actions ------------------------------------------------------------------------ */
 
-static int menu_find(const struct menu *menu, const struct scenario_action *action)
+static int find_fault_list_index(
+    const struct fault_list *fault_list, const struct scenario_action *action)
 {
     int i;
 
-    for (i = 0; i < menu->n; i++) {
-        if (fault_list_same(&menu->item[i].action, action)) {
+    for (i = 0; i < fault_list->n; i++) {
+        if (fault_list_is_same_action(&fault_list->item[i].action, action)) {
             return i;
         }
     }
     return -1;
 }
 
-void fault_list_add(struct menu *menu, const struct scenario_action *action, bool lifts)
+static void fault_list_add(
+    struct fault_list *fault_list, const struct scenario_action *action, bool is_undo)
 {
-    if (menu->n < MENU_MAX && menu_find(menu, action) < 0) {
-        struct menu_item *item = &menu->item[menu->n++];
+    if (fault_list->n < FAULT_LIST_MAX && find_fault_list_index(fault_list, action) < 0) {
+        struct fault_item *item = &fault_list->item[fault_list->n++];
 
         memset(item, 0, sizeof *item);
         item->action = *action;
-        item->lifts = lifts;
-        item->lift = -1;
+        item->is_undo = is_undo;
+        item->undo = -1;
     }
 }
 
-struct scenario_action *fault_list_blank(
+struct scenario_action *fault_list_init_action(
     struct scenario_action *action, enum scenario_action_kind kind)
 {
     memset(action, 0, sizeof *action);
@@ -74,161 +75,157 @@ struct scenario_action *fault_list_blank(
     return action;
 }
 
-static struct scenario_action *a_fault(
-    struct scenario_action *action, const struct menu_portion *portion)
+static void init_fault_action(struct scenario_action *action, const struct fault_spec *spec)
 {
-    const struct sim_fault_row *row = sim_fault_row(portion->kind);
+    const struct sim_fault_definition *row = sim_fault_definition(spec->kind);
 
-    fault_list_blank(action, SCENARIO_FAULT);
-    action->fault.kind = portion->kind;
+    fault_list_init_action(action, SCENARIO_FAULT);
+    action->fault.kind = spec->kind;
     if (row->in_ms) {
-        action->fault.ms = (int64_t)(portion->size * 1000);
+        action->fault.ms = (int64_t)(spec->size * 1000);
     } else {
-        action->fault.value = portion->size;
+        action->fault.value = spec->size;
     }
-    return action;
 }
 
-static bool is_service(const char *thing)
+/* Adds a fault of the host `place` (or SIM_NOWHERE) and the resource or command `what` (or ""). */
+static void add_fault(
+    struct fault_list *fault_list, const struct fault_spec *spec, int place, const char *what)
 {
-    return strcmp(thing, "service") == 0 || strncmp(thing, "service:", 8) == 0;
+    struct scenario_action action;
+
+    init_fault_action(&action, spec);
+    action.fault.place = place;
+    snprintf(action.fault.what, sizeof action.fault.what, "%s", what);
+    fault_list_add(fault_list, &action, false);
 }
 
-/* Of many addresses, the first two and the last stand for all. */
-static bool is_redundant(const struct sim *sim, const char *thing)
+/* Returns true for a floating address that gets no faults: the first two and the last suffice. */
+static bool is_skipped_middle_address(const struct sim *sim, const char *resource)
 {
     for (int i = 2; i < sim->n_addresses - 1; i++) {
-        if (strcmp(thing, "address") != 0 && strcmp(thing, sim->address[i].thing) == 0) {
+        if (strcmp(resource, "address") != 0 && strcmp(resource, sim->address[i].resource) == 0) {
             return true;
         }
     }
     return false;
 }
 
-/* Of each node in turn: the node itself, its services, its other things. */
-static void add_of_nodes(
-    struct menu *menu, const struct sim *sim, const struct menu_portion *portion)
+/* Adds a fault for each node, or each service or resource, as the fault's arguments require. */
+static void add_node_faults(
+    struct fault_list *fault_list, const struct sim *sim, const struct fault_spec *spec)
 {
-    enum sim_shape shape = sim_fault_row(portion->kind)->shape;
-    struct scenario_action action;
+    enum sim_shape shape = sim_fault_definition(spec->kind)->shape;
     int i, j;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        a_fault(&action, portion)->fault.place = SIM_NODE + i;
-        if (shape == SIM_SHAPE_NODE || shape == SIM_SHAPE_CLOCK || shape == SIM_SHAPE_SHARE) {
-            fault_list_add(menu, &action, false);
+        if (shape == SIM_SHAPE_NODE || shape == SIM_SHAPE_CLOCK || shape == SIM_SHAPE_SHARE ||
+            shape == SIM_SHAPE_JOURNAL) {
+            add_fault(fault_list, spec, SIM_NODE + i, "");
             continue;
         }
-        for (j = 0; j < sim->node[i].n_things; j++) {
-            const char *thing = sim->node[i].thing[j].name;
+        for (j = 0; j < sim->node[i].n_resources; j++) {
+            const char *resource = sim->node[i].resource[j].name;
 
-            a_fault(&action, portion)->fault.place = SIM_NODE + i;
-            if (is_service(thing) && shape != SIM_SHAPE_THING) {
-                snprintf(
-                    action.fault.what, sizeof action.fault.what, "%s",
-                    thing[7] == ':' ? thing + 8 : "");
-                fault_list_add(menu, &action, false);
-            } else if (shape == SIM_SHAPE_THING && !is_redundant(sim, thing)) {
-                snprintf(action.fault.what, sizeof action.fault.what, "%s", thing);
-                fault_list_add(menu, &action, false);
+            if (sim_is_service_resource(resource) && shape != SIM_SHAPE_RESOURCE) {
+                add_fault(fault_list, spec, SIM_NODE + i, resource[7] == ':' ? resource + 8 : "");
+            } else if (shape == SIM_SHAPE_RESOURCE && !is_skipped_middle_address(sim, resource)) {
+                add_fault(fault_list, spec, SIM_NODE + i, resource);
             }
         }
     }
 }
 
-void fault_list_add_link(
-    struct menu *menu, const struct menu_portion *portion, int place, int other, bool one_way)
+void fault_list_add_link_fault(
+    struct fault_list *fault_list, const struct fault_spec *spec, int place, int other,
+    bool one_way)
 {
     struct scenario_action action;
 
-    a_fault(&action, portion);
+    init_fault_action(&action, spec);
     action.fault.place = place;
     action.fault.other = other;
     action.fault.one_way = one_way;
-    fault_list_add(menu, &action, false);
+    fault_list_add(fault_list, &action, false);
 }
 
-/* Links that the controller's requests go over, and the nodes' to the share. */
-static void add_links(
-    struct menu *menu, const struct sim *sim, const struct site *site,
-    const struct menu_portion *portion)
+/* Adds a fault for each network link that the controller uses, and for those to the file share. */
+static void add_link_faults(
+    struct fault_list *fault_list, const struct sim *sim, const struct site *site,
+    const struct fault_spec *spec)
 {
-    bool ways = portion->kind == SIM_CUT;
+    bool is_cut = spec->kind == SIM_CUT;
     int i;
 
     if (site->self != NULL) {
-        fault_list_add_peer_links(menu, sim, site, portion);
+        fault_list_add_peer_link_faults(fault_list, sim, site, spec);
         return;
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        fault_list_add_link(menu, portion, SIM_CONTROLLER, SIM_NODE + i, false);
-        if (ways) {
-            fault_list_add_link(menu, portion, SIM_CONTROLLER, SIM_NODE + i, true);
-            fault_list_add_link(menu, portion, SIM_NODE + i, SIM_CONTROLLER, true);
+        fault_list_add_link_fault(fault_list, spec, SIM_CONTROLLER, SIM_NODE + i, false);
+        if (is_cut) {
+            fault_list_add_link_fault(fault_list, spec, SIM_CONTROLLER, SIM_NODE + i, true);
+            fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_CONTROLLER, true);
         }
-        if (site->share != NULL && ways) {
-            fault_list_add_link(menu, portion, SIM_NODE + i, SIM_SHARE, false);
+        if (site->share != NULL && is_cut) {
+            fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_SHARE, false);
         }
     }
-    if (sim->has_replica && ways) {
-        fault_list_add_link(menu, portion, SIM_NODE, SIM_NODE + 1, false);
+    if (sim->has_replica && is_cut) {
+        fault_list_add_link_fault(fault_list, spec, SIM_NODE, SIM_NODE + 1, false);
     }
     if (site->gateway != NULL || site->n_ping_hosts > 0) {
-        fault_list_add_link(menu, portion, SIM_CONTROLLER, SIM_GATEWAY, false);
+        fault_list_add_link_fault(fault_list, spec, SIM_CONTROLLER, SIM_GATEWAY, false);
     }
 }
 
-/* An order is late on the way to one node, while another one can be started. */
-static void add_action(struct menu *menu, const struct sim *sim, struct scenario_action *action)
+/* Adds a fault of a policy command. A delay is added per node, so that another node can start. */
+static void add_command_fault(
+    struct fault_list *fault_list, const struct sim *sim, const struct fault_spec *spec,
+    const char *effect)
 {
-    if (action->fault.kind != SIM_ACTION_LATE) {
-        fault_list_add(menu, action, false);
+    if (spec->kind != SIM_ACTION_LATE) {
+        add_fault(fault_list, spec, SIM_NOWHERE, effect);
         return;
     }
     for (int i = 0; i < sim->n_nodes; i++) {
-        action->fault.place = SIM_NODE + i;
-        fault_list_add(menu, action, false);
+        add_fault(fault_list, spec, SIM_NODE + i, effect);
     }
 }
 
-static void add_portion(
-    struct menu *menu, const struct player *player, const struct menu_portion *portion)
+static void add_faults_of_kind(
+    struct fault_list *fault_list, const struct player *player, const struct fault_spec *spec)
 {
-    const struct sim *sim = run_sim(player->run);
+    const struct sim *sim = run_get_simulator(player->run);
     const struct site *site = player->setup->run.site;
-    struct scenario_action action;
     int i;
 
-    switch (sim_fault_row(portion->kind)->shape) {
+    switch (sim_fault_definition(spec->kind)->shape) {
     case SIM_SHAPE_JOURNAL:
-        for (i = 0; site->self != NULL && i < sim->n_nodes; i++) {
-            a_fault(&action, portion)->fault.place = SIM_NODE + i;
-            fault_list_add(menu, &action, false);
-        }
-        if (site->self == NULL) {
-            fault_list_add(menu, a_fault(&action, portion), false);
+        if (site->self != NULL) {
+            add_node_faults(fault_list, sim, spec);
+        } else {
+            add_fault(fault_list, spec, SIM_NOWHERE, "");
         }
         break;
-    case SIM_SHAPE_ADDRESS: /* Without an interface it is NLB's, whose MAC address never moves. */
-        if (portion->kind != SIM_MISS_ADDRESS || site->interface != NULL) {
-            fault_list_add(menu, a_fault(&action, portion), false);
+    case SIM_SHAPE_ADDRESS: /* An address without an interface is Windows NLB's: fixed MAC. */
+        if (spec->kind != SIM_MISS_ADDRESS || site->interface != NULL) {
+            add_fault(fault_list, spec, SIM_NOWHERE, "");
         }
         break;
     case SIM_SHAPE_NONE:
     case SIM_SHAPE_TIME:
-        fault_list_add(menu, a_fault(&action, portion), false);
+        add_fault(fault_list, spec, SIM_NOWHERE, "");
         break;
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
-        add_links(menu, sim, site, portion);
+        add_link_faults(fault_list, sim, site, spec);
         break;
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
         for (i = 0; i < player->n_effects; i++) {
-            if (strstr(player->effect[i], POWER) == NULL || portion->kind != SIM_ACTION_LIES) {
-                a_fault(&action, portion);
-                memcpy(action.fault.what, player->effect[i], SIM_NAME_MAX);
-                add_action(menu, sim, &action);
+            if (strstr(player->effect[i], POWER) == NULL || spec->kind != SIM_ACTION_LIES) {
+                add_command_fault(fault_list, sim, spec, player->effect[i]);
             }
         }
         break;
@@ -236,20 +233,19 @@ static void add_portion(
         if (site->share == NULL) {
             break;
         }
-        fault_list_add(menu, a_fault(&action, portion), false);
-        add_of_nodes(menu, sim, portion);
+        add_fault(fault_list, spec, SIM_NOWHERE, "");
+        add_node_faults(fault_list, sim, spec);
         break;
     default:
-        if (site->self == NULL && (portion->kind == SIM_HANG || portion->kind == SIM_JUMP_CLOCK)) {
-            a_fault(&action, portion)->fault.place = SIM_CONTROLLER;
-            fault_list_add(menu, &action, false);
+        if (site->self == NULL && (spec->kind == SIM_HANG || spec->kind == SIM_JUMP_CLOCK)) {
+            add_fault(fault_list, spec, SIM_CONTROLLER, "");
         }
-        add_of_nodes(menu, sim, portion);
+        add_node_faults(fault_list, sim, spec);
         break;
     }
 }
 
-static void add_daemon(struct menu *menu, int at)
+static void add_daemon_kills(struct fault_list *fault_list, int at)
 {
     static const struct {
         int64_t restart_ms;
@@ -259,207 +255,207 @@ static void add_daemon(struct menu *menu, int at)
     size_t i;
 
     for (i = 0; i < sizeof kills / sizeof kills[0]; i++) {
-        fault_list_blank(&action, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
+        fault_list_init_action(&action, SCENARIO_KILL)->restart_ms = kills[i].restart_ms;
         action.keep_records = kills[i].kept;
         action.at = at;
-        fault_list_add(menu, &action, false);
+        fault_list_add(fault_list, &action, false);
     }
 }
 
-/* Peers that differ in the names of their resources do not take over from each other, by design. */
-static void add_edits(struct menu *menu, const struct run_setup *run)
+/* Adds configuration edits to try. No resource renames in peer mode: they prevent failover. */
+static void add_config_edits(struct fault_list *fault_list, const struct run_setup *run)
 {
     int last = run->peers != NULL ? SCENARIO_EDIT_COMMANDS : SCENARIO_EDIT_NAMES;
     int daemons = run->peers != NULL ? run->site->n_nodes : run->pool != NULL ? 2 : 0;
     struct scenario_action action;
 
     for (int edit = SCENARIO_EDIT_COMMANDS; edit <= last; edit++) {
-        fault_list_blank(&action, SCENARIO_RELOAD)->edit = (enum scenario_edit)edit;
-        fault_list_add(menu, &action, false);
+        fault_list_init_action(&action, SCENARIO_RELOAD)->edit = (enum scenario_edit)edit;
+        fault_list_add(fault_list, &action, false);
         action.kind = SCENARIO_KILL;
         action.restart_ms = 5000;
         for (action.at = daemons > 0 ? 0 : GROUP_NOBODY; action.at < daemons; action.at++) {
-            fault_list_add(menu, &action, false);
+            fault_list_add(fault_list, &action, false);
         }
     }
 }
 
-/* It runs on each node in turn: undisturbed, and cut off so that it may fence or reset that node.
- */
-static void add_second_group(struct menu *menu, const struct run_setup *run)
+/* Adds tests with a second group on each node: undisturbed, and cut off so that it may fence. */
+static void add_second_group_actions(struct fault_list *fault_list, const struct run_setup *run)
 {
     struct scenario_action action;
 
     for (int node = 0; node < run->site->n_nodes; node++) {
-        fault_list_blank(&action, SCENARIO_JOIN)->second = true;
+        fault_list_init_action(&action, SCENARIO_JOIN)->second = true;
         action.fault.place = SIM_NODE + node;
-        fault_list_add(menu, &action, false);
+        fault_list_add(fault_list, &action, false);
         action.kind = SCENARIO_FAULT;
         action.fault.kind = SIM_CUT;
         action.fault.other = run->peers != NULL ? SIM_STORE : SIM_CONTROLLER;
-        fault_list_add(menu, &action, false);
+        fault_list_add(fault_list, &action, false);
     }
 }
 
-static void add_command(struct menu *menu, int at, enum group_command command, int node)
+static void add_operator_command(
+    struct fault_list *fault_list, int at, enum group_command command, int node)
 {
     struct scenario_action action;
 
-    fault_list_blank(&action, SCENARIO_COMMAND)->command = command;
+    fault_list_init_action(&action, SCENARIO_COMMAND)->command = command;
     action.at = at;
     action.node = node;
     snprintf(action.reason, sizeof action.reason, "explored");
-    fault_list_add(menu, &action, false);
+    fault_list_add(fault_list, &action, false);
 }
 
-static void add_operator(struct menu *menu, int at, int n_nodes)
+static void add_operator_commands(struct fault_list *fault_list, int at, int n_nodes)
 {
     int i;
 
     for (i = 0; i < n_nodes; i++) {
-        add_command(menu, at, GROUP_CMD_FAILOVER, i);
+        add_operator_command(fault_list, at, GROUP_CMD_FAILOVER, i);
     }
-    add_command(menu, at, GROUP_CMD_FAILBACK, GROUP_NOBODY);
-    add_command(menu, at, GROUP_CMD_PAUSE, GROUP_NOBODY);
+    add_operator_command(fault_list, at, GROUP_CMD_FAILBACK, GROUP_NOBODY);
+    add_operator_command(fault_list, at, GROUP_CMD_PAUSE, GROUP_NOBODY);
     for (i = 0; i < n_nodes; i++) {
-        add_command(menu, at, GROUP_CMD_CONFIRM_STOPPED, i);
+        add_operator_command(fault_list, at, GROUP_CMD_CONFIRM_STOPPED, i);
     }
 }
 
-/* Behind all faults: what lifts them. */
-static void add_lifts(struct menu *menu)
+/* Appends, after all faults, the actions that undo them. */
+static void add_undo_actions(struct fault_list *fault_list)
 {
     struct scenario_action action;
-    int i, n = menu->n;
+    int i, n = fault_list->n;
 
     for (i = 0; i < n; i++) {
-        if (fault_list_lift(&menu->item[i].action, &action)) {
-            fault_list_add(menu, &action, true);
-            menu->item[i].lift = menu_find(menu, &action);
+        if (fault_list_get_undo_action(&fault_list->item[i].action, &action)) {
+            fault_list_add(fault_list, &action, true);
+            fault_list->item[i].undo = find_fault_list_index(fault_list, &action);
         }
     }
 }
 
-/* ---- What the policy does ------------------------------------------------------------------ */
+/* ---- Discovering the policy's effects ------------------------------------------------------ */
 
-static void scout_one(
+static void simulate_single_action(
     struct player *player, enum sequence_start start, const struct scenario_action *action)
 {
     struct sequence *sequence = calloc(1, sizeof *sequence);
     struct verdict verdict;
 
-    if (!time_limit_is_over(player->limit)) {
+    if (!time_limit_is_reached(player->limit)) {
         sequence->start = start;
         sequence->repaired_ms = -1;
         if (action != NULL) {
-            sequence_add(sequence, 30000, action, false);
+            fault_sequence_add(sequence, 30000, action, false);
         }
-        player_play(player, sequence, &verdict);
+        player_run_fault_sequence(player, sequence, &verdict);
     }
     free(sequence);
     player->sequence = NULL;
 }
 
-static int compare_menu_names(const void *a, const void *b)
+static int compare_effect_names(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
 
-/* Which effects are there? Those that the policy asks for when each thing that can go down
- * does. */
-static void scout(struct menu *menu, struct player *player)
+/* Collects the names of the policy's state-changing commands, by simulating each operator command,
+ * each crash, and each manual start and stop once. */
+static void collect_policy_command_names(struct fault_list *fault_list, struct player *player)
 {
     int i;
 
-    scout_one(player, SEQUENCE_NONE, NULL);
-    for (i = 0; i < menu->n; i++) {
-        const struct scenario_action *action = &menu->item[i].action;
+    simulate_single_action(player, SEQUENCE_NONE, NULL);
+    for (i = 0; i < fault_list->n; i++) {
+        const struct scenario_action *action = &fault_list->item[i].action;
 
         if (action->kind == SCENARIO_COMMAND ||
             (action->kind == SCENARIO_FAULT &&
              (action->fault.kind == SIM_CRASH || action->fault.kind == SIM_CRASH_SERVICE ||
               action->fault.kind == SIM_BRING_DOWN || action->fault.kind == SIM_BRING_UP))) {
-            scout_one(player, SEQUENCE_ONE, action);
+            simulate_single_action(player, SEQUENCE_ONE, action);
         }
     }
-    qsort(player->effect, (size_t)player->n_effects, sizeof player->effect[0], compare_menu_names);
+    qsort(
+        player->effect, (size_t)player->n_effects, sizeof player->effect[0], compare_effect_names);
 }
 
-/* What else there is if two controllers share the group. */
-static void add_sharing(struct menu *menu, const struct player *player)
+/* Adds the faults that exist only if two controllers share the group. */
+static void add_controller_pool_faults(struct fault_list *fault_list, const struct player *player)
 {
-    static const struct menu_portion of_store[] = {
+    static const struct fault_spec of_store[] = {
         {SIM_LOSE_STORE, 0}, {SIM_RESTORE_STORE_LATE, 0}, {SIM_ROLL_BACK_STORE, 0}};
-    static const struct menu_portion of_link[] = {
+    static const struct fault_spec of_link[] = {
         {SIM_CUT, 0}, {SIM_LOSSY, 0.3}, {SIM_SLOW, 0.4}, {SIM_SLOW, 6}};
-    struct scenario_action action;
 
     for (size_t i = 0; i < sizeof of_store / sizeof of_store[0]; i++) {
-        add_portion(menu, player, &of_store[i]);
+        add_faults_of_kind(fault_list, player, &of_store[i]);
     }
     for (int place = SIM_CONTROLLER; place <= SIM_CONTROLLER2; place++) {
         for (size_t i = 0; i < sizeof of_link / sizeof of_link[0]; i++) {
-            fault_list_add_link(menu, &of_link[i], place, SIM_STORE, false);
+            fault_list_add_link_fault(fault_list, &of_link[i], place, SIM_STORE, false);
         }
-        fault_list_add_link(menu, &of_link[0], SIM_STORE, place, true);
+        fault_list_add_link_fault(fault_list, &of_link[0], SIM_STORE, place, true);
     }
-    a_fault(&action, &(struct menu_portion){SIM_HANG, 0})->fault.place = SIM_CONTROLLER2;
-    fault_list_add(menu, &action, false);
+    add_fault(fault_list, &(struct fault_spec){SIM_HANG, 0}, SIM_CONTROLLER2, "");
 }
 
-bool explore_tries_unkillable(const struct explore_setup *setup)
+bool explore_tries_unkillable_process(const struct explore_setup *setup)
 {
     return setup->run.peers == NULL || setup->run.peers->times.watchdog_ms > 0;
 }
 
-/* Among peers each Baton may be killed, and each is asked. */
-static void fill(struct menu *menu, const struct player *player)
+/* Rebuilds the fault list. In peer mode, each peer is killed and gets each operator command. */
+static void add_all_actions(struct fault_list *fault_list, const struct player *player)
 {
     bool peers = player->setup->run.peers != NULL;
-    int n_nodes = run_sim(player->run)->n_nodes, n = (int)N_PORTIONS, i;
-    const struct menu_portion *portion = peers ? fault_list_peer_portions(&n) : portions;
+    int n_nodes = run_get_simulator(player->run)->n_nodes, n = (int)N_FAULT_SPECS, i;
+    const struct fault_spec *spec = peers ? fault_list_get_peer_mode_faults(&n) : specs;
 
-    menu->n = 0;
+    fault_list->n = 0;
     for (i = 0; i < n; i++) {
-        add_portion(menu, player, &portion[i]);
+        add_faults_of_kind(fault_list, player, &spec[i]);
     }
-    for (size_t j = 0; j < sizeof lifecycle_portions / sizeof lifecycle_portions[0]; j++) {
-        if (lifecycle_portions[j].kind != SIM_SURVIVE_KILL ||
-            explore_tries_unkillable(player->setup)) {
-            add_portion(menu, player, &lifecycle_portions[j]);
+    for (size_t j = 0; j < sizeof lifecycle_specs / sizeof lifecycle_specs[0]; j++) {
+        if (lifecycle_specs[j].kind != SIM_SURVIVE_KILL ||
+            explore_tries_unkillable_process(player->setup)) {
+            add_faults_of_kind(fault_list, player, &lifecycle_specs[j]);
         }
     }
-    if (!peers && group_at(player->run, 0) != NULL &&
-        group_at(player->run, 0)->rules.self_fence > 0) {
-        add_portion(menu, player, &(struct menu_portion){SIM_HANG_WATCHER, 0});
+    if (!peers && get_daemon_group(player->run, 0) != NULL &&
+        get_daemon_group(player->run, 0)->rules.self_fence > 0) {
+        add_faults_of_kind(fault_list, player, &(struct fault_spec){SIM_HANG_WATCHER, 0});
     }
-    add_edits(menu, &player->setup->run);
-    add_second_group(menu, &player->setup->run);
+    add_config_edits(fault_list, &player->setup->run);
+    add_second_group_actions(fault_list, &player->setup->run);
     if (player->setup->run.pool != NULL) {
-        add_sharing(menu, player);
-        add_daemon(menu, 0);
-        add_daemon(menu, 1);
+        add_controller_pool_faults(fault_list, player);
+        add_daemon_kills(fault_list, 0);
+        add_daemon_kills(fault_list, 1);
     } else {
         for (i = peers ? 0 : GROUP_NOBODY; i < (peers ? n_nodes : GROUP_NOBODY + 1); i++) {
-            add_daemon(menu, i);
+            add_daemon_kills(fault_list, i);
         }
     }
     for (i = peers ? 0 : GROUP_NOBODY; i < (peers ? n_nodes : GROUP_NOBODY + 1); i++) {
-        add_operator(menu, i, n_nodes);
+        add_operator_commands(fault_list, i, n_nodes);
     }
 }
 
-/* A process outside its unit shows only by its port. The first node serves. */
-static bool is_invisible(const struct sim *sim, const struct scenario_action *action)
+/* Returns true for a fault that runs a service outside systemd while no check tests its port. */
+static bool is_undetectable_stray_service(
+    const struct sim *sim, const struct scenario_action *action)
 {
     if (action->kind != SCENARIO_FAULT || action->fault.kind != SIM_RUN_OUTSIDE_UNIT) {
         return false;
     }
-    for (int i = 0; i < sim->node[0].n_things; i++) {
-        const struct sim_thing *thing = &sim->node[0].thing[i];
-        const char *colon = strchr(thing->name, ':');
+    for (int i = 0; i < sim->node[0].n_resources; i++) {
+        const struct sim_resource *resource = &sim->node[0].resource[i];
+        const char *colon = strchr(resource->name, ':');
 
-        if (thing->port_checked &&
+        if (resource->port_checked &&
             strcmp(colon != NULL ? colon + 1 : "", action->fault.what) == 0) {
             return false;
         }
@@ -467,83 +463,84 @@ static bool is_invisible(const struct sim *sim, const struct scenario_action *ac
     return true;
 }
 
-/* What can't be at all (a cut between a node and the daemon that runs on it) is left out. */
-static void drop_impossible(struct menu *menu, struct player *player)
+/* Removes impossible faults, such as a cut between a node and the controller that runs on it. */
+static void drop_impossible_faults(struct fault_list *fault_list, struct player *player)
 {
     struct baton_error error;
-    struct image image = {0};
+    struct checkpoint checkpoint = {0};
     int i, n = 0;
 
-    scout_one(player, SEQUENCE_ONE, NULL);
-    image_keep(player, &image);
-    for (i = 0; i < menu->n; i++) {
-        image_restore(player, &image);
-        if (is_invisible(run_sim(player->run), &menu->item[i].action)) {
+    simulate_single_action(player, SEQUENCE_ONE, NULL);
+    checkpoint_save(player, &checkpoint);
+    for (i = 0; i < fault_list->n; i++) {
+        checkpoint_restore(player, &checkpoint);
+        if (is_undetectable_stray_service(
+                run_get_simulator(player->run), &fault_list->item[i].action)) {
             continue;
         }
-        if (menu->item[i].action.kind != SCENARIO_FAULT ||
-            run_do(player->run, &menu->item[i].action, &error) == BATON_OK) {
-            memmove(&menu->item[n++], &menu->item[i], sizeof menu->item[0]);
+        if (fault_list->item[i].action.kind != SCENARIO_FAULT ||
+            run_inject_action(player->run, &fault_list->item[i].action, &error) == BATON_OK) {
+            memmove(&fault_list->item[n++], &fault_list->item[i], sizeof fault_list->item[0]);
         }
     }
-    menu->n = n;
-    free(image.bytes);
+    fault_list->n = n;
+    free(checkpoint.bytes);
 }
 
-enum baton_err fault_list_fill(struct menu *menu, struct player *player, struct baton_error *error)
+enum baton_err fault_list_fill(
+    struct fault_list *fault_list, struct player *player, struct baton_error *error)
 {
-    char effect[MENU_EFFECTS_MAX][SIM_NAME_MAX] = {{0}};
+    char effect[EFFECTS_MAX][SIM_NAME_MAX] = {{0}};
 
     player->effect = effect;
     player->n_effects = 0;
-    scout_one(
-        player, SEQUENCE_ONE, NULL); /* the world learns of things when it is asked for them */
-    fill(menu, player);
-    scout(menu, player);
-    fill(menu, player);
+    simulate_single_action(player, SEQUENCE_ONE, NULL); /* creates the simulated resources */
+    add_all_actions(fault_list, player);
+    collect_policy_command_names(fault_list, player);
+    add_all_actions(fault_list, player);
     player->effect = NULL;
-    drop_impossible(menu, player);
-    add_lifts(menu);
-    if (menu->n == MENU_MAX) {
+    drop_impossible_faults(fault_list, player);
+    add_undo_actions(fault_list);
+    if (fault_list->n == FAULT_LIST_MAX) {
         return baton_fail(
-            error, BATON_LIMIT, "there are more than %d faults to try for this group", MENU_MAX);
+            error, BATON_LIMIT, "there are more than %d faults to try for this group",
+            FAULT_LIST_MAX);
     }
     return BATON_OK;
 }
 
-/* ---- What goes with an action ---------------------------------------------------------------- */
+/* ---- Properties of an action ----------------------------------------------------------------- */
 
-bool fault_list_lift(const struct scenario_action *action, struct scenario_action *lift)
+bool fault_list_get_undo_action(const struct scenario_action *action, struct scenario_action *undo)
 {
-    const struct sim_fault_row *row;
+    const struct sim_fault_definition *row;
 
-    *lift = *action;
+    *undo = *action;
     if (action->kind == SCENARIO_COMMAND) {
-        lift->command = GROUP_CMD_RESUME;
+        undo->command = GROUP_CMD_RESUME;
         return action->command == GROUP_CMD_PAUSE;
     }
     if (action->kind != SCENARIO_FAULT) {
-        return false; /* a daemon that was killed is started again by itself */
+        return false; /* a killed daemon restarts by itself */
     }
-    row = sim_fault_row(action->fault.kind);
+    row = sim_fault_definition(action->fault.kind);
     if (action->fault.kind == SIM_JUMP_CLOCK) {
-        lift->fault.ms = -action->fault.ms; /* it is set right again */
+        undo->fault.ms = -action->fault.ms; /* the clock jumps back */
         return true;
     }
     if (action->fault.kind == SIM_DRIFT_CLOCK) {
-        lift->fault.value = 0;
+        undo->fault.value = 0;
         return action->fault.value != 0;
     }
-    lift->fault.kind = row->lifted_by;
-    lift->fault.ms = 0;
-    lift->fault.value = 0;
-    lift->fault.times = 0;
-    /* A hand that takes back what it did is another hand: the group may have moved meanwhile. */
-    return !row->lifts && row->lifted_by != action->fault.kind &&
-           action->fault.kind != SIM_BRING_UP && action->fault.kind != SIM_BRING_DOWN;
+    undo->fault.kind = row->lifted_by;
+    undo->fault.ms = 0;
+    undo->fault.value = 0;
+    undo->fault.times = 0;
+    /* A manual start or stop is not undone: after a failover, that would be a new fault. */
+    return !row->lifts && row->lifted_by != action->fault.kind;
 }
 
-bool fault_list_same(const struct scenario_action *a, const struct scenario_action *b)
+bool fault_list_is_same_action(const struct scenario_action *a, const struct scenario_action *b)
 {
     const struct sim_fault *f = &a->fault, *g = &b->fault;
 
@@ -567,7 +564,7 @@ bool fault_list_same(const struct scenario_action *a, const struct scenario_acti
     }
 }
 
-void fault_list_vary(struct scenario_action *action, double draw)
+void fault_list_randomise_magnitude(struct scenario_action *action, double draw)
 {
     if (action->kind == SCENARIO_KILL) {
         action->restart_ms = (int64_t)(draw * draw * 40000);
@@ -599,30 +596,29 @@ void fault_list_vary(struct scenario_action *action, double draw)
     }
 }
 
-/* A machine can be told from another one only if the journal says that it keeps a fencing token. */
-static bool is_recognisable(const struct run *run, int node)
+/* Returns true if a node's fencing token is in the journal, so a replaced machine is detected. */
+static bool is_fencing_token_in_journal(const struct run *run, int node)
 {
-    const struct controller *controller = run_controller_at(run, 0);
-    const struct group *group = controller != NULL ? controller_group(controller) : NULL;
+    const struct group *group = get_daemon_group(run, 0);
 
     return group != NULL && group->node[node].has_token && group->recorded_seq == group->seq;
 }
 
-bool fault_list_sensible(
+bool fault_list_is_action_allowed(
     const struct explore_setup *setup, const struct run *run, const struct scenario_action *action)
 {
-    const struct sim *sim = run_sim(run);
+    const struct sim *sim = run_get_simulator(run);
 
-    if (action->edit != SCENARIO_EDIT_NONE && !run_has_start_record(run)) {
+    if (action->edit != SCENARIO_EDIT_NONE && !run_all_journals_list_resources(run)) {
         return false;
     }
     if (action->kind == SCENARIO_COMMAND && action->command == GROUP_CMD_CONFIRM_STOPPED) {
-        /* Nobody confirms what is not true. */
+        /* The simulated operator never confirms that a node has stopped while it still runs. */
         return !sim->node[action->node].on && !sim->node[action->node].old.exists;
     }
     if (action->kind == SCENARIO_FAULT && action->fault.kind == SIM_REPLACE &&
         setup->run.peers == NULL) {
-        return is_recognisable(run, action->fault.place - SIM_NODE);
+        return is_fencing_token_in_journal(run, action->fault.place - SIM_NODE);
     }
-    return setup->run.peers == NULL || fault_list_peers_sensible(run, action);
+    return setup->run.peers == NULL || fault_list_is_allowed_in_peer_mode(run, action);
 }

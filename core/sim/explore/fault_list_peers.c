@@ -1,15 +1,14 @@
-/* What might go wrong where every node has a Baton: the lease store and the ways to it, the ways
- * between the nodes, each Baton and its guardian, and clocks that run as fast and as slow as the
- * margin of a lease allows. */
+/* The faults to try in peer mode: failures of etcd, of the links to etcd and between nodes, of each
+ * daemon and guardian, and clock drift up to the limit that a lease tolerates. */
 #include "internal.h"
 
-/* Half of it each, so that two clocks that run apart are still within it. */
+/* Half of the tolerated drift, so that two clocks that drift apart stay within the limit. */
 #define DRIFT (LEASE_DRIFT_PPM / 2.0)
 
-static const struct menu_portion portions[] = {
+static const struct fault_spec specs[] = {
     {SIM_CRASH, 0},
     {SIM_HANG, 0},
-    {SIM_HANG_BATON, 0},
+    {SIM_HANG_DAEMON, 0},
     {SIM_KILL_GUARDIAN, 0},
     {SIM_CRASH_SERVICE, 0},
     {SIM_HANG_SERVICE, 0},
@@ -35,7 +34,7 @@ static const struct menu_portion portions[] = {
     {SIM_FENCE_FAILS, 0},
     {SIM_LOSSY, 0.3},
     {SIM_SLOW, 0.8},
-    {SIM_SLOW, 6}, /* what is asked of the store is done after it was given up */
+    {SIM_SLOW, 6}, /* so slow that etcd executes a request after its timeout */
     {SIM_LOSE_SHARE, 0},
     {SIM_READ_ONLY_SHARE, 0},
     {SIM_JUMP_CLOCK, -3600},
@@ -47,66 +46,65 @@ static const struct menu_portion portions[] = {
     {SIM_POSTPONE, 12},
 };
 
-const struct menu_portion *fault_list_peer_portions(int *n)
+const struct fault_spec *fault_list_get_peer_mode_faults(int *n)
 {
-    *n = (int)(sizeof portions / sizeof portions[0]);
-    return portions;
+    *n = (int)(sizeof specs / sizeof specs[0]);
+    return specs;
 }
 
-/* Between each node and the store, and between each two nodes, which ask one another where the
- * store is silent. */
-void fault_list_add_peer_links(
-    struct menu *menu, const struct sim *sim, const struct site *site,
-    const struct menu_portion *portion)
+/* Adds a fault for the links to etcd, and for the links between the peers, which they need to agree
+ * on the active node when etcd does not answer. */
+void fault_list_add_peer_link_faults(
+    struct fault_list *fault_list, const struct sim *sim, const struct site *site,
+    const struct fault_spec *spec)
 {
-    bool ways = portion->kind == SIM_CUT;
+    bool is_cut = spec->kind == SIM_CUT;
     int i, j;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        fault_list_add_link(menu, portion, SIM_NODE + i, SIM_STORE, false);
-        if (!ways) {
+        fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_STORE, false);
+        if (!is_cut) {
             continue;
         }
-        fault_list_add_link(menu, portion, SIM_NODE + i, SIM_STORE, true);
-        fault_list_add_link(menu, portion, SIM_STORE, SIM_NODE + i, true);
+        fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_STORE, true);
+        fault_list_add_link_fault(fault_list, spec, SIM_STORE, SIM_NODE + i, true);
         for (j = 0; j < sim->n_nodes; j++) {
             if (i < j) {
-                fault_list_add_link(menu, portion, SIM_NODE + i, SIM_NODE + j, false);
+                fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_NODE + j, false);
             }
             if (i != j) {
-                fault_list_add_link(menu, portion, SIM_NODE + i, SIM_NODE + j, true);
+                fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_NODE + j, true);
             }
         }
         if (site->share != NULL) {
-            fault_list_add_link(menu, portion, SIM_NODE + i, SIM_SHARE, false);
+            fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_SHARE, false);
         }
         if (site->gateway != NULL || site->n_ping_hosts > 0) {
-            fault_list_add_link(menu, portion, SIM_NODE + i, SIM_GATEWAY, false);
+            fault_list_add_link_fault(fault_list, spec, SIM_NODE + i, SIM_GATEWAY, false);
         }
     }
 }
 
-/* Its Baton does not hang, and did not so long that its lease is over. */
-static bool works(const struct run *run, int node)
+/* Returns true if a node's daemon is responsive and its lease has not expired. */
+static bool is_peer_responsive_with_lease(const struct run *run, int node)
 {
-    struct sim *sim = run_sim(run);
-    const struct controller *controller = run_controller_at(run, node);
-    const struct group_peers *peers =
-        controller != NULL ? controller_group(controller)->peers : NULL;
+    struct sim *sim = run_get_simulator(run);
+    const struct group *group = get_daemon_group(run, node);
+    const struct group_peers *peers = group != NULL ? group->peers : NULL;
 
-    return peers != NULL && !sim_hangs(sim, SIM_NODE + node) &&
-           world_now_ms(sim_instance_world(sim, SIM_NODE + node)) < peers->stop_at_ms;
+    return peers != NULL && !sim_is_daemon_hung(sim, SIM_NODE + node) &&
+           world_now_ms(sim_daemon_io_interface(sim, SIM_NODE + node)) < peers->stop_at_ms;
 }
 
-/* All that run have heard of the last grant: a copy of the store is older than a moment. */
-static bool all_heard(const struct run *run)
+/* Returns true if all running peers know the current epoch, as they would at an etcd restore. */
+static bool do_all_peers_know_last_epoch(const struct run *run)
 {
     int64_t epoch;
     int i;
 
-    run_owner(run, &epoch);
-    for (i = 0; i < run_instances(run); i++) {
-        const struct controller *controller = run_controller_at(run, i);
+    run_get_active_node(run, &epoch);
+    for (i = 0; i < run_count_daemons(run); i++) {
+        const struct controller *controller = run_get_daemon_controller(run, i);
 
         if (controller != NULL && controller_group(controller)->epoch != epoch) {
             return false;
@@ -115,18 +113,18 @@ static bool all_heard(const struct run *run)
     return true;
 }
 
-/* A service that no Baton has ever taken over has no guardian. */
-static bool is_nobodys(const struct run *run, int node)
+/* Returns true if a node serves before any lease was granted, so no guardian could stop it. */
+static bool is_serving_before_first_lease(const struct run *run, int node)
 {
     int64_t epoch;
 
-    run_owner(run, &epoch);
-    return epoch == 0 && sim_serves(run_sim(run), node);
+    run_get_active_node(run, &epoch);
+    return epoch == 0 && sim_is_node_serving(run_get_simulator(run), node);
 }
 
-bool fault_list_peers_sensible(const struct run *run, const struct scenario_action *action)
+bool fault_list_is_allowed_in_peer_mode(const struct run *run, const struct scenario_action *action)
 {
-    const struct sim *sim = run_sim(run);
+    const struct sim *sim = run_get_simulator(run);
     enum sim_fault_kind kind = action->fault.kind;
     bool fault = action->kind == SCENARIO_FAULT;
     int node = action->kind == SCENARIO_KILL ? action->at
@@ -134,16 +132,16 @@ bool fault_list_peers_sensible(const struct run *run, const struct scenario_acti
                                              : GROUP_NOBODY;
 
     if (fault && kind == SIM_ROLL_BACK_STORE) {
-        return all_heard(run);
+        return do_all_peers_know_last_epoch(run);
     }
     if (node < 0) {
         return true;
     }
     if (fault && kind == SIM_KILL_GUARDIAN) {
-        return works(run, node);
+        return is_peer_responsive_with_lease(run, node);
     }
-    if (!fault || kind == SIM_HANG || kind == SIM_HANG_BATON) {
-        return !sim_guardian_is_dead(sim, node) && !is_nobodys(run, node);
+    if (!fault || kind == SIM_HANG || kind == SIM_HANG_DAEMON) {
+        return !sim_guardian_is_dead(sim, node) && !is_serving_before_first_lease(run, node);
     }
     return true;
 }

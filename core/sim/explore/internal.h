@@ -1,4 +1,4 @@
-/* What the explorer's files share. */
+/* Private declarations of the explorer. explore.h defines the terms. */
 #ifndef BATON_SIM_EXPLORE_INTERNAL_H
 #define BATON_SIM_EXPLORE_INTERNAL_H
 
@@ -8,91 +8,90 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-/* ---- visited.c: pages ---------------------------------------------------------------------------
- */
+/* ---- visited.c: anonymous memory ------------------------------------------------------------ */
 
-/* `shared` also with children. */
-void *pages_new(size_t size, bool shared);
-void pages_free(void *pages, size_t size); /* NULL is fine */
+/* Maps zeroed memory, which costs nothing until touched. `shared` shares it with child
+ * processes. */
+void *pages_alloc(size_t size, bool shared);
+void pages_free(void *pages, size_t size); /* accepts NULL */
 
-/* ---- time_limit.c: when all of it ends
- * ----------------------------------------------------------- */
+/* ---- time_limit.c: the deadline and interruption of a search -------------------------------- */
 
-struct limit {               /* in memory that all processes of a search share */
-    int64_t at_ms;           /* monotonic; 0: never */
-    atomic_bool interrupted; /* to end now */
-    atomic_int blame;
+struct limit {               /* time limit of a search, in memory shared by all its processes */
+    int64_t at_ms;           /* deadline on the monotonic clock; 0: none */
+    atomic_bool interrupted; /* the search must end at once */
+    atomic_int reason_state;
     char text[GROUP_TEXT_MAX];
 };
 
-struct limit *time_limit_new(const struct explore_setup *setup); /* the time begins now */
+struct limit *time_limit_new(const struct explore_setup *setup);
 void time_limit_free(struct limit *limit);
-/* In the parent, a few times a second: was it told to end? The children are told by it, too. */
-bool time_limit_interrupted(struct limit *limit, const struct explore_setup *setup);
-bool time_limit_is_over(const struct limit *limit); /* no other run begins. NULL: never */
-/* Is this the end of a run, too? One that began when time_limit_used_ms was `began_ms` may still
- * take a moment, of this process's own time: on a busy machine as well the first runs are made. */
-bool time_limit_cuts(const struct limit *limit, int64_t began_ms);
-int64_t time_limit_used_ms(void);
-void time_limit_extend(struct limit *limit, int64_t by_ms);
-/* Why the run that was cut would have gone on for ever. The first one to say it is heard. */
-void time_limit_blame(struct limit *limit, const char *text);
-const char *time_limit_blamed(const struct limit *limit); /* "": nobody said anything */
+/* Copies the interrupt flag setup->stop to shared memory, and returns it. The parent polls this. */
+bool time_limit_poll_interrupt(struct limit *limit, const struct explore_setup *setup);
+bool time_limit_is_reached(const struct limit *limit); /* accepts NULL, which means no limit */
+/* Returns true if the current run must be aborted. After the deadline, a run may still use a little
+ * CPU time, counted from `began_ms`, so that the first runs finish even on a busy machine. */
+bool time_limit_must_abort_run(const struct limit *limit, int64_t began_ms);
+int64_t time_limit_get_cpu_ms(void);
+/* Stores why an aborted simulation would never have ended. Only the first call has an effect. */
+void time_limit_set_abort_reason(struct limit *limit, const char *text);
+const char *time_limit_get_abort_reason(const struct limit *limit); /* "" if none was stored */
 
-/* ---- fault_list.c: the actions that are worth trying ------------------------------------------
- */
+/* ---- fault_list.c: the actions to try ------------------------------------------------------- */
 
-#define MENU_MAX         4096
-#define MENU_EFFECTS_MAX 32
+#define FAULT_LIST_MAX 4096
+#define EFFECTS_MAX    32
 
-struct menu_item {
+struct fault_item {
     struct scenario_action action;
-    bool lifts; /* tried only where what it lifts was done before */
-    int lift;   /* item that lifts this one, or -1 */
+    bool is_undo; /* undoes a fault, and is tried only after that fault */
+    int undo;     /* index of the fault list item that undoes this fault, or -1 */
 };
 
-struct menu {
+struct fault_list {
     int n;
-    struct menu_item item[MENU_MAX];
+    struct fault_item item[FAULT_LIST_MAX];
 };
 
-/* Each kind of fault with the sizes that are tried. */
-struct menu_portion {
+/* A kind of fault, and one magnitude with which it is tried. */
+struct fault_spec {
     enum sim_fault_kind kind;
-    double size; /* seconds, parts per million or share lost; 0 where it has none */
+    double size; /* fault magnitude in seconds, ppm or loss ratio; 0 if the fault has none */
 };
-void fault_list_add(struct menu *menu, const struct scenario_action *action, bool lifts);
-struct scenario_action *fault_list_blank(
+struct scenario_action *fault_list_init_action(
     struct scenario_action *action, enum scenario_action_kind kind);
-void fault_list_add_link(
-    struct menu *menu, const struct menu_portion *portion, int place, int other, bool one_way);
+void fault_list_add_link_fault(
+    struct fault_list *fault_list, const struct fault_spec *spec, int place, int other,
+    bool one_way);
 
-/* fault_list_peers.c: what there is instead among peers. */
-/* A Baton and its guardian are not both out of action: who kills both leaves nothing that could
- * stop the service in time, but a watchdog. And a store is not set back to before what nobody has
- * heard of yet. */
-bool fault_list_peers_sensible(const struct run *run, const struct scenario_action *action);
-const struct menu_portion *fault_list_peer_portions(int *n);
-void fault_list_add_peer_links(
-    struct menu *menu, const struct sim *sim, const struct site *site,
-    const struct menu_portion *portion);
+/* fault_list_peers.c: the faults of peer mode */
+/* Returns false for a fault that disables both a peer and its guardian, after which only a watchdog
+ * could stop the service in time. Also returns false for a rollback of etcd before all peers know
+ * the current epoch. */
+bool fault_list_is_allowed_in_peer_mode(
+    const struct run *run, const struct scenario_action *action);
+const struct fault_spec *fault_list_get_peer_mode_faults(int *n);
+void fault_list_add_peer_link_faults(
+    struct fault_list *fault_list, const struct sim *sim, const struct site *site,
+    const struct fault_spec *spec);
 
 struct player;
-/* For the group of this player: what there is, and what its policy is seen to do. */
-enum baton_err fault_list_fill(struct menu *menu, struct player *player, struct baton_error *error);
-/* The action that ends what `action` began; false where it ends by itself. */
-bool fault_list_lift(const struct scenario_action *action, struct scenario_action *lift);
-bool fault_list_same(const struct scenario_action *a, const struct scenario_action *b);
-/* Same action, another size: for random runs. `draw` is uniform from 0 to 1. */
-void fault_list_vary(struct scenario_action *action, double draw);
-/* May it be done now? What nobody would do, and no one could survive, may not. */
-bool fault_list_sensible(
+/* Fills the list with all faults to try on the group's nodes and on its policy's commands. */
+enum baton_err fault_list_fill(
+    struct fault_list *fault_list, struct player *player, struct baton_error *error);
+/* Writes the action that undoes `action` to `undo`. Returns false if there is none. */
+bool fault_list_get_undo_action(const struct scenario_action *action, struct scenario_action *undo);
+bool fault_list_is_same_action(const struct scenario_action *a, const struct scenario_action *b);
+/* Gives a fault a random magnitude. `draw` is uniformly distributed between 0 and 1. */
+void fault_list_randomise_magnitude(struct scenario_action *action, double draw);
+/* Returns false if injecting a fault now is unrealistic, or if no policy could survive it. */
+bool fault_list_is_action_allowed(
     const struct explore_setup *setup, const struct run *run, const struct scenario_action *action);
 
-/* ---- sequence.c: what happens in one run -------------------------------------------------- */
+/* ---- sequence.c: the actions of one run --------------------------------------------------- */
 
 enum sequence_start {
-    SEQUENCE_ONE = 0, /* the first node serves */
+    SEQUENCE_ONE = 0, /* the simulation starts with only the first node serving */
     SEQUENCE_NONE,
     SEQUENCE_TWO,
 };
@@ -103,309 +102,316 @@ struct sequence {
     enum sequence_start start;
     int n;
     struct {
-        int64_t at_ms; /* rising; the world's own events of that moment come first */
-        bool repair;   /* one of the repairs at the end */
+        int64_t at_ms; /* injection time, ascending; after simulator events of that time */
+        bool repair;   /* the action repairs a fault */
         struct scenario_action action;
     } step[SEQUENCE_ACTIONS_MAX];
-    int64_t repaired_ms; /* when all was repaired; -1: not yet */
-    int64_t end_ms;      /* when it was found to fail */
+    int64_t repaired_ms; /* when all faults were repaired; -1: not yet */
+    int64_t end_ms;      /* when the failure was detected */
 };
 
-/* The same for the systematic levels, small: a fault is an item of the menu. */
-struct stem {
+/* A compact fault sequence that the search extends by further faults, given as list indexes. */
+struct prefix {
     enum sequence_start start;
     int n;
     struct {
         int32_t at_ms;
         int32_t item;
-        int32_t repaired_ms; /* all was repaired then, before the next one; -1: not */
+        int32_t repaired_ms; /* when all faults were repaired after this fault; -1: they were not */
     } step[EXPLORE_FAULTS_MAX];
-    int n_places;
-    int32_t *place_ms; /* rising; owned */
+    int n_points;
+    int32_t *point_ms; /* ascending times at which a further fault can be injected; owned */
 };
 
-/* Insert in order of time, behind those of the same moment. False: it is full. */
-bool sequence_add(
+/* Inserts an action into a fault sequence, after those of the same time. Ignored if it is full. */
+void fault_sequence_add(
     struct sequence *sequence, int64_t at_ms, const struct scenario_action *action, bool repair);
-void sequence_remove(struct sequence *sequence, int index);
-/* Random, by this seed. */
-void sequence_random(const struct menu *menu, uint64_t seed, struct sequence *sequence);
+void fault_sequence_remove(struct sequence *sequence, int index);
+/* Generates a random fault sequence from `seed`. */
+void fault_sequence_generate_random(
+    const struct fault_list *fault_list, uint64_t seed, struct sequence *sequence);
 
-/* ---- visited.c: states from which it has been gone on -------------------------------------- */
+/* ---- visited.c: states that have been explored --------------------------------------------- */
 
-/* Lies in shared memory; only the parent writes, and only while no worker reads. */
-struct seen;
-struct seen *visited_new(void);
-void visited_free(struct seen *seen);
-/* Is it there, and how long did it take from there until it was served again? */
-bool visited_find(const struct seen *seen, uint64_t key, int32_t *takes_ms);
-/* The longer time stays. */
-void visited_add(struct seen *seen, uint64_t key, int32_t takes_ms);
-void visited_clear(struct seen *seen);
-int64_t visited_count(const struct seen *seen);
-struct seen_entry {
+/* A set of state hashes in shared memory. The parent writes only while no worker reads. */
+struct visited_set;
+struct visited_set *visited_new(void);
+void visited_free(struct visited_set *seen);
+/* Returns true if a simulation state was visited, and sets *takes_ms to its recovery time. */
+bool visited_find(const struct visited_set *seen, uint64_t key, int32_t *takes_ms);
+/* Adds a state hash to the visited set. For a known state, keeps the longer recovery time. */
+void visited_add(struct visited_set *seen, uint64_t key, int32_t takes_ms);
+void visited_clear(struct visited_set *seen);
+int64_t visited_count(const struct visited_set *seen);
+struct visited_entry {
     uint64_t key;
     int32_t takes_ms;
 };
 
-/* ---- play.c: one run, from a copy of memory to its end ---------------------------------- */
+/* ---- play.c: one run, from a checkpoint to its end --------------------------------------- */
 
-#define PLAY_PLACES_MAX 512
+#define PLAY_POINTS_MAX 512
 #define PLAY_KEYS_MAX   1024
+#define REGION_SIZE     ((size_t)512 << 20) /* address space; only used pages take memory */
 
-/* How a run has gone so far. A copy of memory has its own. */
-struct course {
-    int64_t points;      /* seen */
-    int64_t place_ms;    /* of the last point or action */
-    int64_t fault_ms;    /* of the last fault */
-    int64_t repaired_ms; /* -1: not yet */
-    int64_t epoch;       /* of the last grant */
-    int64_t unserved_ms; /* nobody serves since; -1: somebody does */
+/* The history of a simulation so far. Each checkpoint saves a copy. */
+struct history {
+    int64_t points;        /* number of points so far at which a fault could be injected */
+    int64_t last_point_ms; /* time of the last engine decision or injected action */
+    int64_t fault_ms;      /* time of the last fault */
+    int64_t repaired_ms;   /* when all faults were repaired; -1: not yet */
+    int64_t epoch;         /* epoch of the last ownership grant */
+    int64_t unserved_ms;   /* since when no node serves; -1: a node serves */
     int faults, moves, moves_max, owner;
-    bool served;     /* the owner has, since it is one */
-    unsigned struck; /* set of nodes that a fault may have harmed, be it over or not */
-    bool by_hand;    /* a server may have been started or replaced without Baton */
-    bool filled;     /* the journal's disk was full at some time */
+    bool served;       /* the current owner has served the client */
+    unsigned affected; /* bit mask of the nodes that any fault so far may have affected */
+    bool by_hand;      /* a node may have been started or replaced without Baton */
+    bool filled;       /* a journal's disk has been full at some time */
 };
 
 enum play_end {
     PLAY_OK = 0,
-    PLAY_WAITS,   /* on hold for an operator */
-    PLAY_SAME,    /* came to a state that was seen before */
-    PLAY_NOTHING, /* the action changed nothing, or can't be done now */
-    PLAY_CUT,     /* the time ended: nobody knows what would have come of it */
+    PLAY_WAITS,   /* the group is blocked and waits for an operator */
+    PLAY_PRUNED,  /* the simulation reached a state that was already explored */
+    PLAY_SKIPPED, /* the injected fault changed nothing, or is not possible now */
+    PLAY_ABORTED, /* aborted by the time limit; the result is unknown */
     PLAY_FAILED,
-    PLAY_ERROR, /* could not be played: see the error */
+    PLAY_ERROR, /* the run could not be executed; the verdict's text says why */
 };
 
 struct verdict {
     enum play_end end;
-    enum explore_failure_kind kind; /* FAILED */
+    enum explore_failure_kind kind; /* kind of failure, if `end` is PLAY_FAILED */
     char text[GROUP_TEXT_MAX * 2];
 };
 
-static inline bool verdict_is_final(const struct verdict *verdict)
+static inline bool verdict_is_failure_or_abort(const struct verdict *verdict)
 {
-    return verdict->end == PLAY_FAILED || verdict->end == PLAY_ERROR || verdict->end == PLAY_CUT;
+    return verdict->end == PLAY_FAILED || verdict->end == PLAY_ERROR ||
+           verdict->end == PLAY_ABORTED;
 }
 
-struct image { /* a copy of memory at one moment of a run */
+struct checkpoint { /* a copy of a run's memory at one instant */
     void *bytes;
     size_t used, room;
     uint64_t digest;
-    struct course course;
+    struct history history;
 };
 
 struct player {
     const struct explore_setup *setup;
-    struct limit *limit; /* NULL: none */
-    int64_t began_ms;    /* the run, by time_limit_used_ms */
+    struct limit *limit; /* NULL: no time limit */
+    int64_t began_ms;    /* CPU time at which the current run began */
     int64_t bound_ms;
     void *region;
-    size_t region_size;
     struct scenario scenario[SEQUENCE_STARTS];
-    struct run *run; /* in the region */
-    struct course course;
-    struct image start[SEQUENCE_STARTS];
+    struct run *run; /* allocated in `region` */
+    struct history history;
+    struct checkpoint start[SEQUENCE_STARTS];
     struct run *start_run[SEQUENCE_STARTS];
-    const struct seen *seen;      /* what all have seen; NULL: nobody prunes */
-    struct seen *own;             /* what this unit has; NULL likewise */
-    struct sequence *sequence;    /* being played: repairs are written into it */
-    char (*effect)[SIM_NAME_MAX]; /* [MENU_EFFECTS_MAX] that were seen; NULL: not wanted */
+    const struct visited_set *seen; /* states visited by all workers; NULL: no pruning */
+    struct visited_set *own;        /* states visited by this work unit; NULL: no pruning */
+    struct sequence *sequence;      /* the fault sequence being run; gets the repairs too */
+    char (*effect)[SIM_NAME_MAX];   /* collects the policy's command names; may be NULL */
     int n_effects;
-    char wrong[GROUP_TEXT_MAX];      /* a command that hit the wrong node; "": none did */
-    int failed;                      /* node to which a move just failed; or GROUP_NOBODY */
-    char failed_why[GROUP_TEXT_MAX]; /* the step at which that move failed, in its own words */
-    sim_trace_fn *on_trace;          /* of the run */
+    char wrong[GROUP_TEXT_MAX]; /* describes a command that hit the wrong node, or "" */
+    int failed;                 /* target node of a failover that just failed, or GROUP_NOBODY */
+    char failed_why[GROUP_TEXT_MAX]; /* error message of the last failed failover */
+    sim_trace_fn *on_trace;          /* the simulator's original trace callback, called in turn */
     void *on_trace_arg;
-    int n_places, n_before; /* n_before: of them, those before the repairs */
-    int32_t place_ms[PLAY_PLACES_MAX];
+    int n_points, n_before; /* fault injection points: all, and those before the faults' repair */
+    int32_t point_ms[PLAY_POINTS_MAX];
     int n_keys;
     struct {
         uint64_t key;
         int64_t at_ms;
         int32_t takes_ms;
     } key[PLAY_KEYS_MAX];
-    int64_t points, runs;
+    int64_t points;
 };
 
-/* Takes the region and makes the runs at time 0. */
+/* Allocates the simulation's memory, and saves a checkpoint at time 0 for each initial state. */
 enum baton_err player_init(
     struct player *player, const struct explore_setup *setup, int64_t bound_ms,
     struct baton_error *error);
 void player_fini(struct player *player);
-/* Back to time 0 of a run that starts like this. */
-void player_begin(struct player *player, enum sequence_start start);
-void image_keep(struct player *player, struct image *image);
-void image_restore(struct player *player, const struct image *image);
+/* Restores the checkpoint at time 0 for the initial state `start`. */
+void player_restore_initial_state(struct player *player, enum sequence_start start);
+void checkpoint_save(struct player *player, struct checkpoint *checkpoint);
+void checkpoint_restore(struct player *player, const struct checkpoint *checkpoint);
 
-/* All events up to this moment. */
-void player_go(struct player *player, int64_t until_ms, struct verdict *verdict);
-void player_do(
+/* Runs all events up to `until_ms`, and checks the invariants after each. */
+void player_simulate_until(struct player *player, int64_t until_ms, struct verdict *verdict);
+void player_inject_action(
     struct player *player, const struct scenario_action *action, bool repair,
     struct verdict *verdict);
-/* A place on the way. True where a run went on from the same state before. */
-bool player_seen(struct player *player);
-/* From after the last fault to the end. */
-void player_finish(struct player *player, bool places, struct verdict *verdict);
-/* A whole story from time 0. Its repairs are made when they are due in it, or by the rule
- * where it has none. */
-void player_play(struct player *player, struct sequence *sequence, struct verdict *verdict);
+/* Marks the simulation's state as visited. Returns true if it already was, so the run can end. */
+bool player_test_and_mark_visited(struct player *player);
+/* Simulates from the last fault to the end. `keep_points`: record where more faults could go. */
+void player_simulate_to_end(struct player *player, bool keep_points, struct verdict *verdict);
+/* Simulates a whole fault sequence from time 0. If the sequence has no repair time, the faults are
+ * repaired once the simulation has settled. */
+void player_run_fault_sequence(
+    struct player *player, struct sequence *sequence, struct verdict *verdict);
 
 /* ---- repair.c ----------------------------------------------------------------------------- */
 
-/* End what the story began, switch on what is off. What that changed is in the story then. */
-void player_repair(struct player *player, struct verdict *verdict);
+/* Undoes all faults and boots all nodes. Adds the effective repairs to the fault sequence. */
+void player_repair_faults(struct player *player, struct verdict *verdict);
 
 /* The group of one simulated daemon; NULL while that daemon is down. */
-static inline const struct group *group_at(const struct run *run, int instance)
+static inline const struct group *get_daemon_group(const struct run *run, int instance)
 {
-    struct controller *controller = run_controller_at(run, instance);
+    struct controller *controller = run_get_daemon_controller(run, instance);
 
     return controller == NULL ? NULL : controller_group(controller);
 }
 
 /* ---- liveness.c, rest.c ---- */
 
-/* A node that could be started while the faults last. GROUP_NOBODY: none could, or a person has to
- * decide first. */
-int liveness_find_node(const struct player *player);
-/* Does a start of `ms` end in time on each resource? The simulated ones report no timeout. */
-bool liveness_fits_timeouts(const struct player *player, int64_t ms);
-/* True if no operation or job is under way, and all probes have settled. */
-bool rest_is_reached(const struct player *player);
+/* Returns a node that could be started despite the current faults. Returns GROUP_NOBODY if there is
+ * none, or if an operator has to decide first. */
+int liveness_find_startable_node(const struct player *player);
+/* Returns true if a start that takes `ms` is well within each resource's configured timeout. */
+bool liveness_start_fits_timeouts(const struct player *player, int64_t ms);
+/* Returns true if no operation or job is in progress, and all probes have settled. */
+bool has_simulation_settled(const struct player *player);
 
 /* ---- invariants.c ---- */
 
-/* True if an invariant is broken now. `verdict` then says which. */
-bool invariants_now(struct player *player, struct verdict *verdict);
-/* Fails the run, because the node `place` could have served and nobody did. */
-void invariants_idle(struct player *player, struct verdict *verdict, int place);
-/* The run is cut: say so where it made plan after plan, and would have gone on. */
-void invariants_endless(const struct player *player);
-/* At rest after the repairs: is it well, or does it wait as it should? False: neither yet. */
-bool invariants_done(struct player *player, struct verdict *verdict);
-/* So many moves more it may cause: there and back. A line that loses packets is a fault again
- * and again. */
-int invariants_moves(const struct scenario_action *action);
-/* Which nodes may this action harm? What concerns more than one node harms all. */
-unsigned invariants_strikes(const struct player *player, const struct scenario_action *action);
-/* After it, may a server run the service although it was confirmed stopped? */
-bool invariants_is_by_hand(const struct scenario_action *action);
-/* A move to this node was undone, and this is the notice of it: it ends with why. */
-void invariants_failed(struct player *player, int node, const char *notice);
-/* Sees every request go by, of the Baton at this place. */
-void invariants_request(struct player *player, int place, const struct world_request *request);
+/* Returns true if an invariant is broken now, and describes it in `verdict`. */
+bool invariants_check(struct player *player, struct verdict *verdict);
+/* Fails the simulation because no node served, although the node `place` could have. */
+void invariants_fail_avoidable_outage(struct player *player, struct verdict *verdict, int place);
+/* If the time limit aborted a simulation with endless failovers, stores their description. */
+void invariants_store_livelock_reason(const struct player *player);
+/* True if a simulation can end after its repairs: a node serves, or the group is blocked. */
+bool invariants_may_run_end(struct player *player, struct verdict *verdict);
+/* Returns how often a fault may move the service: twice (away and back), or four times for a lossy
+ * link, which fails repeatedly. */
+int invariants_max_service_moves(const struct scenario_action *action);
+/* Returns a bit mask of the nodes that an action may affect: none, one or all. */
+unsigned invariants_nodes_hit_by_fault(
+    const struct player *player, const struct scenario_action *action);
+/* Returns true if, after this action, a node that Baton believes stopped may run the service. */
+bool invariants_may_start_unnoticed(const struct scenario_action *action);
+/* Records that a failover to `node` was rolled back. The message `notice` ends with the reason. */
+void invariants_record_failed_failover(struct player *player, int node, const char *notice);
+/* Checks that a daemon's request stops or fences only the node that its failover step targets. */
+void invariants_check_stop_target(
+    struct player *player, int place, const struct world_request *request);
 
-/* ---- shrink.c, scenario_writer.c
- * -------------------------------------------------------------------- */
+/* ---- shrink.c, scenario_writer.c ------------------------------------------------------------ */
 
-/* Make a story that fails shorter, as long as it fails in the same way. False where the time ended
- * before all was tried. */
-bool shrink(struct player *player, struct sequence *sequence, struct verdict *verdict);
+/* Minimises a failing fault sequence while it still fails in the same way. Returns false if the
+ * time limit was reached first. */
+bool shrink_fault_sequence(
+    struct player *player, struct sequence *sequence, struct verdict *verdict);
 
-/* Lua text for it, to be freed with free(). */
-char *scenario_writer_write(
+/* Returns a fault sequence as the text of a Lua scenario, which the caller frees with free(). */
+char *scenario_writer_format(
     struct player *player, const struct sequence *sequence, const struct verdict *verdict,
     uint64_t seed);
-/* Does `baton simulate` fail by this text as it should? False with BATON_TIMEOUT in the error: the
- * time ended before that was seen. */
-bool scenario_writer_replays(
+/* Returns true if the scenario `text` reproduces the failure in `verdict`. If the time limit is
+ * reached first, returns false with BATON_TIMEOUT in `error`. */
+bool scenario_writer_verify_replay(
     struct player *player, const char *text, const struct verdict *verdict,
     struct baton_error *error);
 
-/* The place of the daemon that an action names by `at`. */
+/* Returns the name of the node or controller that an action's field `at` refers to. */
 const char *scenario_writer_daemon_name(const struct sim *sim, int at);
 
 /* ---- summary.c ---------------------------------------------------------------------------- */
 
-/* Two sentences on two lines: what happens in the story, and what comes of it. */
-void summary_write(
+/* Writes two sentences on two lines: the faults that were injected, and their result. */
+void summary_describe_failure(
     const struct sim *sim, const struct sequence *sequence, const struct verdict *verdict,
     char *text, size_t size);
 
-/* ---- work_unit.c: a piece of work that is done in one go ------------------------------------- */
+/* ---- work_unit.c: the work that one worker does at a time ------------------------------------ */
 
-#define UNIT_SEEDS 8 /* random runs in one unit */
+#define UNIT_SEEDS 8 /* random fault sequences in one work unit */
 
 struct leaf {
-    int32_t at_ms, item; /* the stem's next step; item -1: none */
-    int32_t repaired_ms; /* the places are after that; -1: before the repairs */
-    int n_places;
-    int32_t *place_ms;
+    int32_t at_ms, item; /* time and fault list index of the added fault; item -1: none */
+    int32_t repaired_ms; /* time of the fault repairs that precede `point_ms`; -1: none do */
+    int n_points;
+    int32_t *point_ms;
 };
 struct unit_result {
     int n_leaves, n_keys;
-    struct leaf *leaf; /* those that have places for the next level */
-    struct seen_entry *key;
-    int64_t runs, pruned, points, waits;
-    bool failed, stopped, broken; /* broken: a run could not be played, `verdict` says why */
+    struct leaf *leaf; /* tried fault sequences that the search can extend by another fault */
+    struct visited_entry *key;
+    int64_t pruned, points, waits;
+    bool failed, stopped, broken; /* broken: a run could not be executed; see `verdict` */
     uint64_t seed;
-    struct verdict verdict;   /* of the first failure */
-    struct sequence sequence; /* what was played until the first failure */
+    struct verdict verdict;   /* description of the first failure found */
+    struct sequence sequence; /* the fault sequence that led to the first failure */
 };
 
 struct work {
     const struct explore_setup *setup;
     int64_t bound_ms;
-    const struct menu *menu; /* in shared memory: child_scout */
-    const struct seen *seen;
-    const struct stem *stem; /* NULL: units are seeds */
+    const struct fault_list *fault_list; /* in shared memory; see child_build_fault_list */
+    const struct visited_set *seen;
+    const struct prefix *prefix; /* a fault sequence to extend per work unit; NULL: random runs */
     int64_t n_units;
-    bool bare;   /* play the stems as they are, with no further fault */
-    bool places; /* of leaves are wanted, for the next level */
+    bool bare;        /* run the given fault sequences without adding a fault */
+    bool keep_points; /* record the times at which a further fault can be injected */
     int jobs;
     struct limit *limit;
 };
 
-struct unit_trial { /* what a worker tries now, for the parent to see should it die of it */
+struct unit_trial { /* the fault or seed that a worker is trying, reported if it crashes */
     atomic_llong seed;
     atomic_int at_ms, item;
 };
 
-struct unit_place { /* where a worker's runs begin */
+struct worker_state { /* a worker's state for running work units */
     struct player player;
-    struct image image[PLAY_PLACES_MAX];
-    struct sequence *sequence; /* of the run that is made */
+    struct checkpoint checkpoint[PLAY_POINTS_MAX];
+    struct sequence *sequence; /* the fault sequence being simulated */
     const struct work *work;
-    atomic_llong *runs; /* made so far, for all to see */
+    atomic_llong *runs; /* shared counter of finished runs */
     struct unit_trial *trial;
 };
-/* `result` is all zero before. */
-void work_unit_run(struct unit_place *place, int64_t unit, struct unit_result *result);
+/* Runs one work unit. `result` must be zeroed. */
+void work_unit_run(struct worker_state *state, int64_t unit, struct unit_result *result);
 void work_unit_result_fini(struct unit_result *result);
+/* Returns `array`, which has `count` elements of `size` bytes, with room for one more. */
+void *work_unit_grow_array(void *array, int64_t count, size_t size);
 
-/* ---- worker.c: processes ------------------------------------------------------------------ */
+/* ---- worker.c: worker processes ----------------------------------------------------------- */
 
-#define TICK_MS 200 /* so often the parent looks at what it is told */
+#define TICK_MS 200 /* interval at which the parent checks for an interrupt */
 
 struct worker_pool;
-/* Fork the workers for these units. */
+/* Forks the worker processes that run the fault sequences described by `work`. */
 enum baton_err worker_pool_new(
     const struct work *work, struct worker_pool **out, struct baton_error *error);
-/* Do units from `first` to before `last`; `results` has one for each, all zero. `tick` is
- * called a few times a second with what was done so far; false ends it, with BATON_REFUSED. */
+/* Runs the work units from `first` to `last` - 1; `results` has a zeroed element for each. `tick`
+ * gets the progress several times a second; if it returns false, the result is BATON_REFUSED. */
 typedef bool worker_pool_tick_fn(void *arg, int64_t runs, int64_t units);
-enum baton_err worker_pool_do(
+enum baton_err worker_pool_run_work_units(
     struct worker_pool *worker_pool, int64_t first, int64_t last, struct unit_result *results,
     worker_pool_tick_fn *tick, void *arg, struct baton_error *error);
-void worker_pool_free(struct worker_pool *worker_pool); /* also kills them */
+void worker_pool_free(struct worker_pool *worker_pool); /* also kills the workers */
 int64_t worker_pool_now_ms(void);
 
 /* ---- child.c -------------------------------------------------------------------------------- */
 
-/* Of every child, first of all: end with the parent. */
-void child_begin(pid_t parent);
+/* Makes a child process exit when its parent does. Every child calls this first. */
+void child_init(pid_t parent);
 
-/* Fill the menu and compute the bound. */
-enum baton_err child_scout(
-    const struct explore_setup *setup, struct limit *limit, struct menu **menu, int64_t *bound_ms,
-    struct baton_error *error);
-void child_forget(struct menu *menu);
+/* Builds the list of faults to try and computes the allowed recovery time, in a child process. */
+enum baton_err child_build_fault_list(
+    const struct explore_setup *setup, struct limit *limit, struct fault_list **fault_list,
+    int64_t *bound_ms, struct baton_error *error);
+void child_free_fault_list(struct fault_list *fault_list);
 
-/* Shorten the story, write it, and see that it replays, as far as there is time: the limit's, and
- * a moment more. */
-enum baton_err child_report(
+/* Shrinks a failing fault sequence, writes it as a scenario and verifies that this fails too, in a
+ * child process. May exceed the time limit slightly. */
+enum baton_err child_build_failure_report(
     const struct work *work, struct unit_result *found, struct explore_failure *failure,
     struct baton_error *error);
 

@@ -1,4 +1,5 @@
-/* One run: from a copy of memory, through its faults, the repairs and what follows, to rest. */
+/* Executes one run: restores a checkpoint, injects faults, repairs them, and lets the run
+ * settle. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -6,54 +7,52 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REGION_SIZE ((size_t)512 << 20) /* of addresses; only what is used is memory */
+/* ---- Checkpoints ------------------------------------------------------------------------- */
 
-/* ---- Copies of memory ------------------------------------------------------------------- */
-
-void image_keep(struct player *player, struct image *image)
+void checkpoint_save(struct player *player, struct checkpoint *checkpoint)
 {
-    size_t used = memory_used(player->region);
+    size_t used = memory_region_used_bytes(player->region);
 
-    if (image->room < used) {
-        image->room = used + used / 8;
-        image->bytes = realloc(image->bytes, image->room);
+    if (checkpoint->room < used) {
+        checkpoint->room = used + used / 8;
+        checkpoint->bytes = realloc(checkpoint->bytes, checkpoint->room);
     }
-    memcpy(image->bytes, player->region, used);
-    image->used = used;
-    image->digest = run_digest(player->run);
-    image->course = player->course;
+    memcpy(checkpoint->bytes, player->region, used);
+    checkpoint->used = used;
+    checkpoint->digest = run_hash_state(player->run);
+    checkpoint->history = player->history;
 }
 
-void image_restore(struct player *player, const struct image *image)
+void checkpoint_restore(struct player *player, const struct checkpoint *checkpoint)
 {
-    memcpy(player->region, image->bytes, image->used);
-    memory_use(player->region, 0);
-    player->course = image->course;
-    player->began_ms = time_limit_used_ms();
+    memcpy(player->region, checkpoint->bytes, checkpoint->used);
+    memory_select_arena(player->region, 0);
+    player->history = checkpoint->history;
+    player->began_ms = time_limit_get_cpu_ms();
     player->wrong[0] = '\0';
     player->failed = GROUP_NOBODY;
-    player->n_places = player->n_before = player->n_keys = 0;
+    player->n_points = player->n_before = player->n_keys = 0;
 }
 
-/* ---- Time 0 ------------------------------------------------------------------------------- */
+/* ---- Initial states ----------------------------------------------------------------------- */
 
-static void trace(void *arg, const struct sim_trace *what)
+static void check_and_forward_trace_event(void *arg, const struct sim_trace *what)
 {
     struct player *player = arg;
 
     if (what->kind == SIM_TRACE_REQUEST) {
-        invariants_request(player, what->place, what->asked);
+        invariants_check_stop_target(player, what->place, what->asked);
     } else if (
         what->kind == SIM_TRACE_LOG &&
         strcmp(what->log->event, group_notice_name(GROUP_NOTICE_FAILED)) == 0) {
-        invariants_failed(player, what->node, what->log->text);
+        invariants_record_failed_failover(player, what->node, what->log->text);
     }
     if (player->on_trace != NULL) {
         player->on_trace(player->on_trace_arg, what);
     }
 }
 
-static enum baton_err make_start(
+static enum baton_err create_initial_checkpoint(
     struct player *player, enum sequence_start start, struct baton_error *error)
 {
     struct scenario *scenario = &player->scenario[start];
@@ -62,34 +61,33 @@ static enum baton_err make_start(
     enum baton_err err;
 
     scenario->file = scenario->name = (char *)(uintptr_t)"explore";
-    scenario->running_given = start != SEQUENCE_ONE;
     scenario->serves[0] = start != SEQUENCE_NONE;
     scenario->serves[1] = start == SEQUENCE_TWO;
     scenario->end_ms = SCENARIO_END_MAX_MS;
     setup.scenario = scenario;
     setup.seed = 1;
     setup.quiet = true;
-    setup.questions = false;
-    memory_use(player->region, player->region_size);
+    setup.all_queries = false;
+    memory_select_arena(player->region, REGION_SIZE);
     err = run_new(&setup, &player->run, error);
     if (err != BATON_OK) {
         return err;
     }
-    sim = run_sim(player->run);
+    sim = run_get_simulator(player->run);
     player->on_trace = sim->on_trace;
     player->on_trace_arg = sim->on_trace_arg;
-    sim->on_trace = trace;
+    sim->on_trace = check_and_forward_trace_event;
     sim->on_trace_arg = player;
     player->start_run[start] = player->run;
-    player->course =
-        (struct course){.repaired_ms = -1,
-                        .unserved_ms = sim->count.running > 0 ? -1 : 0,
-                        .faults = start != SEQUENCE_ONE,
-                        .moves_max = EXPLORE_MOVES_SPARE + (start != SEQUENCE_ONE ? 2 : 0),
-                        .by_hand = start == SEQUENCE_TWO,
-                        .struck = start == SEQUENCE_TWO ? ~0u : 0,
-                        .owner = GROUP_NOBODY};
-    image_keep(player, &player->start[start]);
+    player->history =
+        (struct history){.repaired_ms = -1,
+                         .unserved_ms = sim->count.running > 0 ? -1 : 0,
+                         .faults = start != SEQUENCE_ONE,
+                         .moves_max = EXPLORE_MOVES_SPARE + (start != SEQUENCE_ONE ? 2 : 0),
+                         .by_hand = start == SEQUENCE_TWO,
+                         .affected = start == SEQUENCE_TWO ? ~0u : 0,
+                         .owner = GROUP_NOBODY};
+    checkpoint_save(player, &player->start[start]);
     return BATON_OK;
 }
 
@@ -103,11 +101,10 @@ enum baton_err player_init(
     memset(player, 0, sizeof *player);
     player->setup = setup;
     player->bound_ms = bound_ms;
-    player->region_size = REGION_SIZE;
-    player->region = pages_new(player->region_size, false);
+    player->region = pages_alloc(REGION_SIZE, false);
     for (i = 0; i < SEQUENCE_STARTS && err == BATON_OK; i++) {
         if (i != SEQUENCE_TWO || setup->run.site->n_nodes > 1) {
-            err = make_start(player, (enum sequence_start)i, error);
+            err = create_initial_checkpoint(player, (enum sequence_start)i, error);
         }
     }
     return err;
@@ -117,63 +114,64 @@ void player_fini(struct player *player)
 {
     int i;
 
-    memory_use(NULL, 0);
+    memory_select_arena(NULL, 0);
     for (i = 0; i < SEQUENCE_STARTS; i++) {
         free(player->start[i].bytes);
     }
-    pages_free(player->region, player->region_size);
+    pages_free(player->region, REGION_SIZE);
 }
 
-void player_begin(struct player *player, enum sequence_start start)
+void player_restore_initial_state(struct player *player, enum sequence_start start)
 {
     assert(player->start[start].bytes != NULL);
-    image_restore(player, &player->start[start]);
+    checkpoint_restore(player, &player->start[start]);
     player->run = player->start_run[start];
 }
 
 /* ---- Step by step ------------------------------------------------------------------------- */
 
-/* What the last event changed, for the course; and is anything wrong? */
-static bool note(struct player *player, struct verdict *verdict)
+/* Updates the simulation's history after an event. Returns true if an invariant is broken. */
+static bool update_history_and_check_run(struct player *player, struct verdict *verdict)
 {
-    struct course *course = &player->course;
+    struct history *history = &player->history;
     struct run *run = player->run;
-    const struct sim *sim = run_sim(run);
+    const struct sim *sim = run_get_simulator(run);
     int owner, i;
 
-    if (run_points(run) != course->points) {
-        player->points += run_points(run) - course->points;
-        course->points = run_points(run);
-        course->place_ms = run_now_ms(run);
+    if (run_count_decision_points(run) != history->points) {
+        player->points += run_count_decision_points(run) - history->points;
+        history->points = run_count_decision_points(run);
+        history->last_point_ms = run_now_ms(run);
     }
-    course->served = course->served || sim->count.client;
+    history->served = history->served || sim->count.client;
     if (sim->count.running > 0) {
-        course->unserved_ms = -1;
-    } else if (course->unserved_ms < 0) {
-        course->unserved_ms = run_now_ms(run);
+        history->unserved_ms = -1;
+    } else if (history->unserved_ms < 0) {
+        history->unserved_ms = run_now_ms(run);
     }
-    for (i = 0; i <= run_instances(run); i++) {
-        course->filled = course->filled || sim->instance[i].disk_full;
+    for (i = 0; i <= run_count_daemons(run); i++) {
+        history->filled = history->filled || sim->instance[i].disk_full;
     }
-    owner = run_owner(run, NULL);
-    if (owner >= 0 && owner != course->owner) {
-        course->moves += course->owner != GROUP_NOBODY && course->served;
-        course->served = false;
-        course->owner = owner;
+    owner = run_get_active_node(run, NULL);
+    if (owner >= 0 && owner != history->owner) {
+        history->moves += history->owner != GROUP_NOBODY && history->served;
+        history->served = false;
+        history->owner = owner;
     }
-    return invariants_now(player, verdict);
+    return invariants_check(player, verdict);
 }
 
-/* One event. False where none was due until then, or the run is over. */
-static bool player_step(struct player *player, int64_t until_ms, struct verdict *verdict)
+/* Runs one event. Returns false if none was due by `until_ms`, or if the run has ended. */
+static bool player_run_next_sim_event(
+    struct player *player, int64_t until_ms, struct verdict *verdict)
 {
     struct baton_error error = {0};
     bool more = false;
     enum baton_err err;
 
-    if (time_limit_cuts(player->limit, player->began_ms)) {
-        verdict->end = PLAY_CUT;
-        invariants_endless(player);
+    if (time_limit_must_abort_run(player->limit, player->began_ms)) {
+        verdict->end = PLAY_ABORTED;
+        invariants_store_livelock_reason(player);
         return false;
     }
     err = run_step(player->run, until_ms, &more, &error);
@@ -186,45 +184,45 @@ static bool player_step(struct player *player, int64_t until_ms, struct verdict 
         }
         return false;
     }
-    return !note(player, verdict) && more;
+    return !update_history_and_check_run(player, verdict) && more;
 }
 
-void player_go(struct player *player, int64_t until_ms, struct verdict *verdict)
+void player_simulate_until(struct player *player, int64_t until_ms, struct verdict *verdict)
 {
-    while (player_step(player, until_ms, verdict)) {
+    while (player_run_next_sim_event(player, until_ms, verdict)) {
     }
 }
 
-void player_do(
+void player_inject_action(
     struct player *player, const struct scenario_action *action, bool repair,
     struct verdict *verdict)
 {
     struct baton_error error = {0};
 
-    if (!repair && !fault_list_sensible(player->setup, player->run, action)) {
-        verdict->end = PLAY_NOTHING;
+    if (!repair && !fault_list_is_action_allowed(player->setup, player->run, action)) {
+        verdict->end = PLAY_SKIPPED;
         return;
     }
-    player->course.struck |= invariants_strikes(player, action);
-    if (run_do(player->run, action, &error) != BATON_OK) {
-        verdict->end = repair ? PLAY_ERROR : PLAY_NOTHING;
+    player->history.affected |= invariants_nodes_hit_by_fault(player, action);
+    if (run_inject_action(player->run, action, &error) != BATON_OK) {
+        verdict->end = repair ? PLAY_ERROR : PLAY_SKIPPED;
         snprintf(verdict->text, sizeof verdict->text, "%.500s", error.text);
         return;
     }
     if (!repair) {
-        player->course.by_hand = player->course.by_hand || invariants_is_by_hand(action);
-        player->course.faults++;
-        player->course.moves_max += invariants_moves(action);
-        player->course.fault_ms = run_now_ms(player->run);
-        player->course.repaired_ms = -1;
+        player->history.by_hand = player->history.by_hand || invariants_may_start_unnoticed(action);
+        player->history.faults++;
+        player->history.moves_max += invariants_max_service_moves(action);
+        player->history.fault_ms = run_now_ms(player->run);
+        player->history.repaired_ms = -1;
     }
-    player->course.place_ms = run_now_ms(player->run);
-    note(player, verdict);
+    player->history.last_point_ms = run_now_ms(player->run);
+    update_history_and_check_run(player, verdict);
 }
 
-/* ---- Places --------------------------------------------------------------------------------- */
+/* ---- Injection points and visited states ----------------------------------------------------- */
 
-static uint64_t key_of(uint64_t digest, bool repaired)
+static uint64_t make_visited_state_key(uint64_t digest, bool repaired)
 {
     uint64_t key = digest ^ (repaired ? UINT64_C(0x5bf03635f0a31e4d) : 0);
 
@@ -232,20 +230,20 @@ static uint64_t key_of(uint64_t digest, bool repaired)
     return key ^ key >> 29;
 }
 
-/* Nobody serves since, as far as it counts. */
-static int64_t waited_ms(const struct player *player)
+/* Returns how long no node has served since all faults were repaired. */
+static int64_t get_outage_since_repair_ms(const struct player *player)
 {
-    const struct course *course = &player->course;
-    int64_t since = course->unserved_ms;
+    const struct history *history = &player->history;
+    int64_t since = history->unserved_ms;
 
-    if (since < 0 || course->repaired_ms < 0) {
+    if (since < 0 || history->repaired_ms < 0) {
         return 0;
     }
-    return run_now_ms(player->run) - (since > course->repaired_ms ? since : course->repaired_ms);
+    return run_now_ms(player->run) - (since > history->repaired_ms ? since : history->repaired_ms);
 }
 
-/* The states on the way that waited for service got it now (or in `more` ms). */
-static void served(struct player *player, int64_t more_ms)
+/* Sets the recovery time of the visited states without service, which is back in `more_ms`. */
+static void set_visited_state_recovery_times(struct player *player, int64_t more_ms)
 {
     int i;
 
@@ -257,25 +255,24 @@ static void served(struct player *player, int64_t more_ms)
     }
 }
 
-/* A place on the way. True where a run went on from the same state before. */
-bool player_seen(struct player *player)
+bool player_test_and_mark_visited(struct player *player)
 {
-    bool repaired = player->course.repaired_ms >= 0;
-    int64_t waited = waited_ms(player), now = run_now_ms(player->run);
-    bool unserved = repaired && player->course.unserved_ms >= 0;
+    bool repaired = player->history.repaired_ms >= 0;
+    int64_t waited = get_outage_since_repair_ms(player), now = run_now_ms(player->run);
+    bool unserved = repaired && player->history.unserved_ms >= 0;
     uint64_t key;
     int32_t takes = 0;
 
     if (player->own == NULL) {
         return false;
     }
-    key = key_of(run_digest(player->run), repaired);
+    key = make_visited_state_key(run_hash_state(player->run), repaired);
     if (!unserved) {
-        served(player, 0);
+        set_visited_state_recovery_times(player, 0);
     }
     if (visited_find(player->own, key, &takes) || visited_find(player->seen, key, &takes)) {
         if (waited + takes <= player->bound_ms) {
-            served(player, takes);
+            set_visited_state_recovery_times(player, takes);
             return true;
         }
         return false;
@@ -289,42 +286,43 @@ bool player_seen(struct player *player)
     return false;
 }
 
-static void add_place(struct player *player)
+static void add_fault_injection_point(struct player *player)
 {
     int depth = player->setup->depth > 0 ? player->setup->depth : EXPLORE_DEPTH;
 
-    if (player->n_places < depth && player->n_places < PLAY_PLACES_MAX) {
-        player->place_ms[player->n_places++] = (int32_t)run_now_ms(player->run);
+    if (player->n_points < depth && player->n_points < PLAY_POINTS_MAX) {
+        player->point_ms[player->n_points++] = (int32_t)run_now_ms(player->run);
     }
 }
 
-/* To rest, or to `until_ms`. Each place on the way is looked at; false where the run ends. */
-static bool go_to_rest(
-    struct player *player, int64_t until_ms, bool places, struct verdict *verdict)
+/* Simulates until nothing changes any more or until `until_ms`, and marks each state as visited.
+ * Returns false if the simulation has ended. */
+static bool run_until_settled(
+    struct player *player, int64_t until_ms, bool keep_points, struct verdict *verdict)
 {
     for (;;) {
-        int64_t points = player->course.points;
-        bool more = player_step(player, until_ms, verdict);
+        int64_t points = player->history.points;
+        bool more = player_run_next_sim_event(player, until_ms, verdict);
 
-        if (verdict_is_final(verdict)) {
+        if (verdict_is_failure_or_abort(verdict)) {
             return false;
         }
-        if (player->course.points != points) {
-            player_go(player, run_now_ms(player->run), verdict);
-            if (verdict_is_final(verdict)) {
+        if (player->history.points != points) {
+            player_simulate_until(player, run_now_ms(player->run), verdict);
+            if (verdict_is_failure_or_abort(verdict)) {
                 return false;
             }
-            if (player_seen(player)) {
-                verdict->end = PLAY_SAME;
+            if (player_test_and_mark_visited(player)) {
+                verdict->end = PLAY_PRUNED;
                 return false;
             }
-            if (places) {
-                add_place(player);
+            if (keep_points) {
+                add_fault_injection_point(player);
             }
-        } else if (rest_is_reached(player)) {
-            player_go(player, run_now_ms(player->run), verdict);
-            if (verdict_is_final(verdict) || rest_is_reached(player)) {
-                return !verdict_is_final(verdict);
+        } else if (has_simulation_settled(player)) {
+            player_simulate_until(player, run_now_ms(player->run), verdict);
+            if (verdict_is_failure_or_abort(verdict) || has_simulation_settled(player)) {
+                return !verdict_is_failure_or_abort(verdict);
             }
         }
         if (!more && run_now_ms(player->run) >= until_ms) {
@@ -333,23 +331,25 @@ static bool go_to_rest(
     }
 }
 
-/* The faults last, and nobody serves: as long as a server could, the group has to find it within
- * the bound. */
-static void wait_for_service(struct player *player, struct verdict *verdict)
+/* Waits while the faults last and no node serves. If a node could serve, the run fails unless the
+ * service is back within the recovery bound. */
+static void require_recovery_despite_faults(struct player *player, struct verdict *verdict)
 {
-    struct course *course = &player->course;
-    int place = liveness_find_node(player);
+    struct history *history = &player->history;
+    int place = liveness_find_startable_node(player);
 
-    while (course->unserved_ms >= 0 && place != GROUP_NOBODY && !verdict_is_final(verdict)) {
-        int64_t until_ms = course->unserved_ms + player->bound_ms;
+    while (history->unserved_ms >= 0 && place != GROUP_NOBODY &&
+           !verdict_is_failure_or_abort(verdict)) {
+        int64_t until_ms = history->unserved_ms + player->bound_ms;
 
         if (run_now_ms(player->run) >= until_ms) {
-            if (liveness_find_node(player) == place) {
-                invariants_idle(player, verdict, place);
+            if (liveness_find_startable_node(player) == place) {
+                invariants_fail_avoidable_outage(player, verdict, place);
             }
             return;
         }
-        if (!player_step(player, until_ms, verdict) && run_now_ms(player->run) < until_ms) {
+        if (!player_run_next_sim_event(player, until_ms, verdict) &&
+            run_now_ms(player->run) < until_ms) {
             return;
         }
     }
@@ -357,87 +357,89 @@ static void wait_for_service(struct player *player, struct verdict *verdict)
 
 /* ---- To the end ------------------------------------------------------------------------------ */
 
-void player_finish(struct player *player, bool places, struct verdict *verdict)
+void player_simulate_to_end(struct player *player, bool keep_points, struct verdict *verdict)
 {
-    struct course *course = &player->course;
+    struct history *history = &player->history;
     int64_t last_ms;
 
     verdict->end = PLAY_OK;
-    player->runs++;
-    if (course->repaired_ms < 0) {
-        if (!go_to_rest(player, course->fault_ms + EXPLORE_FAULT_MAX_MS, places, verdict)) {
-            player->n_before = player->n_places;
+    if (history->repaired_ms < 0) {
+        if (!run_until_settled(
+                player, history->fault_ms + EXPLORE_FAULT_MAX_MS, keep_points, verdict)) {
+            player->n_before = player->n_points;
             return;
         }
-        if (player_seen(player)) {
-            player->n_before = player->n_places;
-            verdict->end = PLAY_SAME;
+        if (player_test_and_mark_visited(player)) {
+            player->n_before = player->n_points;
+            verdict->end = PLAY_PRUNED;
             return;
         }
-        if (places) {
-            add_place(player);
+        if (keep_points) {
+            add_fault_injection_point(player);
         }
-        player->n_before = player->n_places;
-        wait_for_service(player, verdict);
-        if (verdict_is_final(verdict)) {
+        player->n_before = player->n_points;
+        require_recovery_despite_faults(player, verdict);
+        if (verdict_is_failure_or_abort(verdict)) {
             return;
         }
-        player_repair(player, verdict);
-        if (verdict_is_final(verdict)) {
+        player_repair_faults(player, verdict);
+        if (verdict_is_failure_or_abort(verdict)) {
             return;
         }
-        if (player_seen(player)) {
-            verdict->end = PLAY_SAME;
+        if (player_test_and_mark_visited(player)) {
+            verdict->end = PLAY_PRUNED;
             return;
         }
     }
-    last_ms = course->repaired_ms + player->bound_ms + EXPLORE_FAULT_MAX_MS;
+    last_ms = history->repaired_ms + player->bound_ms + EXPLORE_FAULT_MAX_MS;
     for (;;) {
-        if (!go_to_rest(player, last_ms, places, verdict) || invariants_done(player, verdict)) {
-            served(player, 0);
+        if (!run_until_settled(player, last_ms, keep_points, verdict) ||
+            invariants_may_run_end(player, verdict)) {
+            set_visited_state_recovery_times(player, 0);
             return;
         }
         if (run_now_ms(player->run) >= last_ms) {
             break;
         }
-        /* At rest, and nobody serves: something may come of it within the bound. */
-        course->place_ms = run_now_ms(player->run);
+        /* The simulation is idle and no node serves, but one may still start in time. */
+        history->last_point_ms = run_now_ms(player->run);
     }
-    if (course->unserved_ms < 0) {
-        verdict->end = PLAY_OK; /* it serves, and goes on being busy without a move */
-        served(player, 0);
+    if (history->unserved_ms < 0) {
+        verdict->end = PLAY_OK; /* the service is up; the daemon stays busy, but moves nothing */
+        set_visited_state_recovery_times(player, 0);
         return;
     }
     verdict->end = PLAY_WAITS;
 }
 
-void player_play(struct player *player, struct sequence *sequence, struct verdict *verdict)
+void player_run_fault_sequence(
+    struct player *player, struct sequence *sequence, struct verdict *verdict)
 {
     int i;
 
     memset(verdict, 0, sizeof *verdict);
     player->sequence = sequence;
-    player_begin(player, sequence->start);
+    player_restore_initial_state(player, sequence->start);
     for (i = 0; i < sequence->n; i++) {
-        player_go(player, sequence->step[i].at_ms, verdict);
-        if (verdict_is_final(verdict)) {
+        player_simulate_until(player, sequence->step[i].at_ms, verdict);
+        if (verdict_is_failure_or_abort(verdict)) {
             return;
         }
-        player_do(player, &sequence->step[i].action, sequence->step[i].repair, verdict);
-        if (verdict_is_final(verdict)) {
+        player_inject_action(player, &sequence->step[i].action, sequence->step[i].repair, verdict);
+        if (verdict_is_failure_or_abort(verdict)) {
             return;
         }
-        if (verdict->end == PLAY_NOTHING) {
-            sequence_remove(sequence, i--);
+        if (verdict->end == PLAY_SKIPPED) {
+            fault_sequence_remove(sequence, i--);
         }
         verdict->end = PLAY_OK;
     }
     if (sequence->repaired_ms >= 0) {
-        player_go(player, sequence->repaired_ms, verdict);
-        player->course.repaired_ms = player->course.place_ms = run_now_ms(player->run);
+        player_simulate_until(player, sequence->repaired_ms, verdict);
+        player->history.repaired_ms = player->history.last_point_ms = run_now_ms(player->run);
     }
-    if (!verdict_is_final(verdict)) {
-        player_finish(player, false, verdict);
-        sequence->repaired_ms = player->course.repaired_ms;
+    if (!verdict_is_failure_or_abort(verdict)) {
+        player_simulate_to_end(player, false, verdict);
+        sequence->repaired_ms = player->history.repaired_ms;
     }
 }

@@ -1,100 +1,97 @@
-/* What ends the faults of a run: each thing that was broken is whole again, each clock right,
- * each node on. */
+/* Repairs all faults of a run: undoes each injected fault, corrects each clock, and boots each
+ * node. */
 #include "internal.h"
 
-#include <string.h>
-
-static void repair_one(
+static void apply_repair(
     struct player *player, const struct scenario_action *action, struct verdict *verdict)
 {
-    uint64_t before = run_digest(player->run);
+    uint64_t before = run_hash_state(player->run);
 
-    player_do(player, action, true, verdict);
-    if (player->sequence != NULL && !verdict_is_final(verdict) &&
-        run_digest(player->run) != before) {
-        sequence_add(player->sequence, run_now_ms(player->run), action, true);
+    player_inject_action(player, action, true, verdict);
+    if (player->sequence != NULL && !verdict_is_failure_or_abort(verdict) &&
+        run_hash_state(player->run) != before) {
+        fault_sequence_add(player->sequence, run_now_ms(player->run), action, true);
     }
 }
 
-/* Was what this step began ended already? A clock that jumped back would jump again. */
-static bool is_lifted(const struct sequence *sequence, int step, const struct scenario_action *lift)
+/* Returns true if a later action already undoes this fault. A second undo may be a new fault. */
+static bool is_already_undone(
+    const struct sequence *sequence, int step, const struct scenario_action *undo)
 {
     int i;
 
     for (i = step + 1; i < sequence->n; i++) {
-        if (fault_list_same(&sequence->step[i].action, lift)) {
+        if (fault_list_is_same_action(&sequence->step[i].action, undo)) {
             return true;
         }
     }
     return false;
 }
 
-/* Of the story's actions those that are faults, or those that are commands. */
-static void repair_actions(struct player *player, bool commands, struct verdict *verdict)
+/* Undoes either the faults or the operator commands of the current fault sequence. */
+static void undo_actions(struct player *player, bool commands, struct verdict *verdict)
 {
     const struct sequence *sequence = player->sequence;
     struct scenario_action action;
     int i, n = sequence->n;
 
-    for (i = 0; i < n && !verdict_is_final(verdict); i++) {
-        if (!sequence->step[i].repair && fault_list_lift(&sequence->step[i].action, &action) &&
-            commands == (action.kind == SCENARIO_COMMAND) && !is_lifted(sequence, i, &action)) {
-            repair_one(player, &action, verdict);
+    for (i = 0; i < n && !verdict_is_failure_or_abort(verdict); i++) {
+        if (!sequence->step[i].repair &&
+            fault_list_get_undo_action(&sequence->step[i].action, &action) &&
+            commands == (action.kind == SCENARIO_COMMAND) &&
+            !is_already_undone(sequence, i, &action)) {
+            apply_repair(player, &action, verdict);
         }
     }
 }
 
-/* A clock that drifted is wrong also when it drifts no more. */
-static void set_clock(
+/* Stops a clock's drift, and removes the offset that the clock has accumulated. */
+static void correct_clock(
     struct player *player, int place, const int64_t *ahead_ms, const double *drift_ppm,
     struct verdict *verdict)
 {
     struct scenario_action action;
 
-    memset(&action, 0, sizeof action);
-    action.at = action.node = GROUP_NOBODY;
+    fault_list_init_action(&action, SCENARIO_FAULT);
     action.fault.place = place;
-    action.fault.other = SIM_NOWHERE;
-    if (*drift_ppm != 0 && !verdict_is_final(verdict)) {
+    if (*drift_ppm != 0 && !verdict_is_failure_or_abort(verdict)) {
         action.fault.kind = SIM_DRIFT_CLOCK;
-        repair_one(player, &action, verdict);
+        apply_repair(player, &action, verdict);
     }
-    if (*ahead_ms != 0 && !verdict_is_final(verdict)) { /* as of now, where it does not drift */
+    if (*ahead_ms != 0 && !verdict_is_failure_or_abort(verdict)) { /* the clock no longer drifts */
         action.fault.kind = SIM_JUMP_CLOCK;
         action.fault.ms = -*ahead_ms;
-        repair_one(player, &action, verdict);
+        apply_repair(player, &action, verdict);
     }
 }
 
-void player_repair(struct player *player, struct verdict *verdict)
+void player_repair_faults(struct player *player, struct verdict *verdict)
 {
-    const struct sim *sim = run_sim(player->run);
+    const struct sim *sim = run_get_simulator(player->run);
     struct scenario_action action;
     int i;
 
-    repair_actions(player, false, verdict);
-    memset(&action, 0, sizeof action);
-    action.at = action.node = GROUP_NOBODY;
-    for (i = 0; i < sim->n_nodes && !verdict_is_final(verdict); i++) {
-        if (sim->node[i].on && sim->node[i].share_cut && sim->has_share) { /* it needs a reboot */
+    undo_actions(player, false, verdict);
+    fault_list_init_action(&action, SCENARIO_FAULT);
+    for (i = 0; i < sim->n_nodes && !verdict_is_failure_or_abort(verdict); i++) {
+        action.fault.place = SIM_NODE + i;
+        /* A node that was cut off from the file share needs a reboot. */
+        if (sim->node[i].on && sim->node[i].share_cut && sim->has_share) {
             action.fault.kind = SIM_CRASH;
-            action.fault.place = SIM_NODE + i;
-            action.fault.other = SIM_NOWHERE;
-            repair_one(player, &action, verdict);
+            apply_repair(player, &action, verdict);
         }
-        if (!sim->node[i].on || sim->node[i].hung) { /* a fence may have switched it off */
+        if (!sim->node[i].on || sim->node[i].hung) { /* a fence may have switched the node off */
             action.fault.kind = SIM_RECOVER;
-            action.fault.place = SIM_NODE + i;
-            action.fault.other = SIM_NOWHERE;
-            repair_one(player, &action, verdict);
+            apply_repair(player, &action, verdict);
         }
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        set_clock(player, SIM_NODE + i, &sim->node[i].clock_ms, &sim->node[i].drift_ppm, verdict);
+        correct_clock(
+            player, SIM_NODE + i, &sim->node[i].clock_ms, &sim->node[i].drift_ppm, verdict);
     }
     if (sim->home == GROUP_NOBODY) {
-        set_clock(player, SIM_CONTROLLER, &sim->clock_ms, &sim->drift_ppm, verdict);
+        correct_clock(player, SIM_CONTROLLER, &sim->clock_ms, &sim->drift_ppm, verdict);
     }
-    repair_actions(player, true, verdict); /* a daemon that hung hears them now */
-    player->course.repaired_ms = player->course.place_ms = run_now_ms(player->run);
+    undo_actions(player, true, verdict); /* undo operator commands last, when no daemon hangs */
+    player->history.repaired_ms = player->history.last_point_ms = run_now_ms(player->run);
 }

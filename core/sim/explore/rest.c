@@ -1,11 +1,11 @@
-/* Decides when a run is at rest, so that its faults can be repaired or it can end. */
+/* Decides when a simulation has become stable, so that its faults can be repaired or it can end. */
 #include "internal.h"
 
-#define REST_LEAST_MS 2000
+#define SETTLE_MIN_MS 2000
 
-static bool in_doubt(const struct player *player, int instance, int node)
+static bool has_unsettled_health_probes(const struct player *player, int instance, int node)
 {
-    const struct controller *controller = run_controller_at(player->run, instance);
+    const struct controller *controller = run_get_daemon_controller(player->run, instance);
     const struct policy_table *table = policy_table(controller_policy(controller));
     const struct group *group = controller_group(controller);
     const struct group_node *n = &group->node[node];
@@ -18,23 +18,23 @@ static bool in_doubt(const struct player *player, int instance, int node)
             table->probe[i].every_ms > EXPLORE_PATIENCE_MS) {
             continue;
         }
-        if (health->seen_ms <= player->course.place_ms || health->last != health->status) {
+        if (health->seen_ms <= player->history.last_point_ms || health->last != health->status) {
             return true;
         }
     }
     if (table->status_every_ms > EXPLORE_PATIENCE_MS) {
         return false;
     }
-    return n->running_seen_ms <= player->course.place_ms ||
+    return n->running_seen_ms <= player->history.last_point_ms ||
            (node == group->owner && !n->whole && n->status_run <= group->rules.status_fall);
 }
 
-/* Does a guard wait for a time that comes soon? */
-static bool guard_waits(const struct player *player, int instance)
+/* Returns true if a policy's failover condition is re-evaluated within EXPLORE_PATIENCE_MS. */
+static bool is_failover_recheck_due_soon(const struct player *player, int instance)
 {
-    struct controller_why why[16];
-    const struct controller *controller = run_controller_at(player->run, instance);
-    int n = controller_why(controller, why, 16), i;
+    struct controller_verdict why[16];
+    const struct controller *controller = run_get_daemon_controller(player->run, instance);
+    int n = controller_get_failover_verdicts(controller, why, 16), i;
     int64_t soon = controller_group(controller)->now_ms + EXPLORE_PATIENCE_MS;
 
     for (i = 0; i < n && i < 16; i++) {
@@ -45,11 +45,11 @@ static bool guard_waits(const struct player *player, int instance)
     return false;
 }
 
-/* Among peers a node's own Baton is asked of it, and the time at which a lease that is renewed
- * every few seconds would be over is no time that anything waits for. */
-static bool instance_rests(const struct player *player, int instance)
+/* Returns true if a daemon has no work due soon. A peer is checked only for its own node, and the
+ * expiry of its lease does not count as a timer, because the lease is renewed every few seconds. */
+static bool is_daemon_settled(const struct player *player, int instance)
 {
-    const struct group *group = group_at(player->run, instance);
+    const struct group *group = get_daemon_group(player->run, instance);
     bool peers = group != NULL && group->peers != NULL;
     int64_t wake_ms;
     int i;
@@ -58,28 +58,29 @@ static bool instance_rests(const struct player *player, int instance)
         return false;
     }
     for (i = 0; i < group->n_nodes; i++) {
-        if ((!peers || i == instance) && in_doubt(player, instance, i)) {
+        if ((!peers || i == instance) && has_unsettled_health_probes(player, instance, i)) {
             return false;
         }
     }
-    wake_ms = group_wake_ms(group);
+    wake_ms = group_next_wakeup_ms(group);
     return (wake_ms > group->now_ms + EXPLORE_PATIENCE_MS ||
             (peers && wake_ms == group->peers->stop_at_ms)) &&
-           !guard_waits(player, instance);
+           !is_failover_recheck_due_soon(player, instance);
 }
 
-bool rest_is_reached(const struct player *player)
+bool has_simulation_settled(const struct player *player)
 {
     int i;
 
-    if (run_now_ms(player->run) - player->course.place_ms < REST_LEAST_MS ||
-        run_sim(player->run)->unsafe.at_ms >= 0) {
+    if (run_now_ms(player->run) - player->history.last_point_ms < SETTLE_MIN_MS ||
+        run_get_simulator(player->run)->unsafe.at_ms >= 0) {
         return false;
     }
-    for (i = 0; i < run_instances(player->run); i++) {
-        if (!instance_rests(player, i)) {
+    for (i = 0; i < run_count_daemons(player->run); i++) {
+        if (!is_daemon_settled(player, i)) {
             return false;
         }
     }
-    return !sim_has_late_order(run_sim(player->run)) && !sim_has_job(run_sim(player->run));
+    return !sim_has_orphaned_command(run_get_simulator(player->run)) &&
+           !sim_has_pending_systemd_job(run_get_simulator(player->run));
 }

@@ -1,23 +1,23 @@
-/* A story that fails, made shorter and rounder as long as it fails in the same way. */
+/* Minimises a fault sequence: removes actions and rounds times while it fails in the same way. */
 #include "internal.h"
 
+#include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define TRIES_MAX 600
 
 struct shrinking {
     struct player *player;
-    struct sequence *sequence; /* the best so far */
+    struct sequence *sequence; /* the smallest failing fault sequence so far */
     struct verdict *verdict;
     struct sequence trial, played;
     int tries;
-    bool cut; /* the time ended */
+    bool cut; /* the time limit was reached */
 };
 
-/* Where it counts what comes after the repairs, they are made again by the rule: without them
- * anything fails. */
-static void forget_repairs(struct sequence *sequence)
+/* Removes the final fault repairs, so that the next simulation generates them again. Otherwise
+ * shrinking could drop a repair, and any fault sequence would then fail to recover. */
+static void remove_final_fault_repairs(struct sequence *sequence)
 {
     while (sequence->repaired_ms >= 0 && sequence->n > 0 &&
            sequence->step[sequence->n - 1].repair &&
@@ -27,31 +27,31 @@ static void forget_repairs(struct sequence *sequence)
     sequence->repaired_ms = -1;
 }
 
-/* Does the trial fail like the best one? Then it is the best one. */
-static bool better(struct shrinking *s)
+/* Simulates the fault sequence s->trial. If it fails in the same way, keeps it and returns true. */
+static bool try_smaller_fault_sequence(struct shrinking *s)
 {
     struct verdict verdict;
 
-    s->cut = s->cut || time_limit_is_over(s->player->limit);
+    s->cut = s->cut || time_limit_is_reached(s->player->limit);
     if (s->cut || s->tries++ >= TRIES_MAX) {
         return false;
     }
     s->played = s->trial;
     if (s->verdict->kind == EXPLORE_NOT_SERVED || s->verdict->kind == EXPLORE_LIVELOCK) {
-        forget_repairs(&s->played);
+        remove_final_fault_repairs(&s->played);
     }
-    player_play(s->player, &s->played, &verdict);
-    s->cut = verdict.end == PLAY_CUT;
+    player_run_fault_sequence(s->player, &s->played, &verdict);
+    s->cut = verdict.end == PLAY_ABORTED;
     if (verdict.end != PLAY_FAILED || verdict.kind != s->verdict->kind) {
         return false;
     }
-    *s->sequence = s->played; /* what was left out or added while it was played counts */
+    *s->sequence = s->played; /* with the actions that the simulation removed or added */
     *s->verdict = verdict;
     return true;
 }
 
-/* What comes after the failure has no part in it. */
-static void cut_tail(struct sequence *sequence)
+/* Removes from the fault sequence the actions that come after the failure. */
+static void truncate_after_failure(struct sequence *sequence)
 {
     while (sequence->n > 0 && sequence->step[sequence->n - 1].at_ms > sequence->end_ms) {
         sequence->n--;
@@ -61,7 +61,7 @@ static void cut_tail(struct sequence *sequence)
     }
 }
 
-static bool leave_out(struct shrinking *s)
+static bool try_removing_actions(struct shrinking *s)
 {
     bool any = false;
     int i;
@@ -71,19 +71,19 @@ static bool leave_out(struct shrinking *s)
             continue;
         }
         s->trial = *s->sequence;
-        sequence_remove(&s->trial, i);
-        any = better(s) || any;
+        fault_sequence_remove(&s->trial, i);
+        any = try_smaller_fault_sequence(s) || any;
     }
     if (s->sequence->start != SEQUENCE_ONE) {
         s->trial = *s->sequence;
         s->trial.start = SEQUENCE_ONE;
-        any = better(s) || any;
+        any = try_smaller_fault_sequence(s) || any;
     }
     return any;
 }
 
-/* The story with its step `index` at another time, and the repairs in their place. */
-static bool move_to(struct shrinking *s, int index, int64_t at_ms)
+/* Tries the fault sequence with action `index` moved to `at_ms`, without changing their order. */
+static bool try_moving_fault_to_time(struct shrinking *s, int index, int64_t at_ms)
 {
     struct sequence *trial = &s->trial;
     int64_t least = index > 0 ? s->sequence->step[index - 1].at_ms : 0;
@@ -97,10 +97,10 @@ static bool move_to(struct shrinking *s, int index, int64_t at_ms)
     if (trial->repaired_ms >= 0 && trial->repaired_ms < at_ms) {
         trial->repaired_ms = at_ms;
     }
-    return better(s);
+    return try_smaller_fault_sequence(s);
 }
 
-static void round_times(struct shrinking *s)
+static void round_fault_times(struct shrinking *s)
 {
     static const int64_t grains[] = {10000, 5000, 1000, 500, 100};
     size_t g;
@@ -110,16 +110,16 @@ static void round_times(struct shrinking *s)
         for (g = 0; g < sizeof grains / sizeof grains[0]; g++) {
             int64_t at = s->sequence->step[i].at_ms, grain = grains[g];
 
-            if (at % grain == 0 || move_to(s, i, at / grain * grain) ||
-                move_to(s, i, (at / grain + 1) * grain)) {
+            if (at % grain == 0 || try_moving_fault_to_time(s, i, at / grain * grain) ||
+                try_moving_fault_to_time(s, i, (at / grain + 1) * grain)) {
                 break;
             }
         }
     }
 }
 
-/* All of it so much earlier. */
-static void begin_earlier(struct shrinking *s)
+/* Tries to shift the whole fault sequence to an earlier time. */
+static void try_shifting_faults_earlier(struct shrinking *s)
 {
     int64_t by = s->sequence->n > 0 ? s->sequence->step[0].at_ms / 1000 * 1000 : 0;
     int i;
@@ -133,36 +133,32 @@ static void begin_earlier(struct shrinking *s)
             s->trial.step[i].at_ms -= by;
         }
         s->trial.repaired_ms -= s->trial.repaired_ms >= 0 ? by : 0;
-        if (better(s)) {
+        if (try_smaller_fault_sequence(s)) {
             return;
         }
     }
 }
 
-bool shrink(struct player *player, struct sequence *sequence, struct verdict *verdict)
+bool shrink_fault_sequence(
+    struct player *player, struct sequence *sequence, struct verdict *verdict)
 {
     struct shrinking *s = calloc(1, sizeof *s);
-    struct seen *own = player->own;
-    const struct seen *seen = player->seen;
     bool cut;
 
-    player->own = NULL; /* every try goes to its end */
-    player->seen = NULL;
+    assert(player->own == NULL); /* no visited state is skipped: every simulation runs to its end */
     s->player = player;
     s->sequence = sequence;
     s->verdict = verdict;
-    cut_tail(sequence);
+    truncate_after_failure(sequence);
     s->trial = *sequence;
-    if (better(s)) { /* as it was found; now with the repairs in it */
-        while (leave_out(s) && s->tries < TRIES_MAX) {
-            cut_tail(sequence);
+    if (try_smaller_fault_sequence(s)) { /* rerun the original sequence, now with its repairs */
+        while (try_removing_actions(s) && s->tries < TRIES_MAX) {
+            truncate_after_failure(sequence);
         }
-        begin_earlier(s);
-        round_times(s);
-        cut_tail(sequence);
+        try_shifting_faults_earlier(s);
+        round_fault_times(s);
+        truncate_after_failure(sequence);
     }
-    player->own = own;
-    player->seen = seen;
     cut = s->cut;
     free(s);
     return !cut;

@@ -1,21 +1,20 @@
-/* When a search ends: after its time, or when it is told to. All its processes ask for it before
- * each run and at each event, so nothing goes on for long after it. */
+/* Ends a search at its deadline or on an interrupt. All processes check the limit before each run
+ * and each event, so they stop promptly. */
 #include "internal.h"
 
 #include <time.h>
 
-#define RUN_MORE_MS                                                                                \
-    250 /* of the processor, for a run that is under way: nearly all need far less */
+#define RUN_MORE_MS 250 /* CPU time that a simulation may use after the search's deadline */
 
 enum {
-    UNSAID = 0,
-    BEING_SAID,
-    SAID
+    REASON_UNSET = 0,
+    REASON_WRITING,
+    REASON_SET
 };
 
 struct limit *time_limit_new(const struct explore_setup *setup)
 {
-    struct limit *limit = pages_new(sizeof *limit, true);
+    struct limit *limit = pages_alloc(sizeof *limit, true);
 
     if (setup->time_ms > 0) {
         limit->at_ms = worker_pool_now_ms() + setup->time_ms;
@@ -28,7 +27,7 @@ void time_limit_free(struct limit *limit)
     pages_free(limit, sizeof *limit);
 }
 
-bool time_limit_interrupted(struct limit *limit, const struct explore_setup *setup)
+bool time_limit_poll_interrupt(struct limit *limit, const struct explore_setup *setup)
 {
     if (setup->stop != NULL && *setup->stop) {
         atomic_store(&limit->interrupted, true);
@@ -36,13 +35,13 @@ bool time_limit_interrupted(struct limit *limit, const struct explore_setup *set
     return atomic_load(&limit->interrupted);
 }
 
-bool time_limit_is_over(const struct limit *limit)
+bool time_limit_is_reached(const struct limit *limit)
 {
     return limit != NULL && (atomic_load_explicit(&limit->interrupted, memory_order_relaxed) ||
                              (limit->at_ms > 0 && worker_pool_now_ms() >= limit->at_ms));
 }
 
-int64_t time_limit_used_ms(void)
+int64_t time_limit_get_cpu_ms(void)
 {
     struct timespec used;
 
@@ -50,29 +49,24 @@ int64_t time_limit_used_ms(void)
     return (int64_t)used.tv_sec * 1000 + used.tv_nsec / 1000000;
 }
 
-bool time_limit_cuts(const struct limit *limit, int64_t began_ms)
+bool time_limit_must_abort_run(const struct limit *limit, int64_t began_ms)
 {
-    return time_limit_is_over(limit) &&
+    return time_limit_is_reached(limit) &&
            (atomic_load_explicit(&limit->interrupted, memory_order_relaxed) ||
-            time_limit_used_ms() - began_ms >= RUN_MORE_MS);
+            time_limit_get_cpu_ms() - began_ms >= RUN_MORE_MS);
 }
 
-void time_limit_extend(struct limit *limit, int64_t by_ms)
+void time_limit_set_abort_reason(struct limit *limit, const char *text)
 {
-    limit->at_ms += limit->at_ms > 0 ? by_ms : 0;
-}
+    int unset = REASON_UNSET;
 
-void time_limit_blame(struct limit *limit, const char *text)
-{
-    int unsaid = UNSAID;
-
-    if (atomic_compare_exchange_strong(&limit->blame, &unsaid, BEING_SAID)) {
+    if (atomic_compare_exchange_strong(&limit->reason_state, &unset, REASON_WRITING)) {
         snprintf(limit->text, sizeof limit->text, "%s", text);
-        atomic_store(&limit->blame, SAID);
+        atomic_store(&limit->reason_state, REASON_SET);
     }
 }
 
-const char *time_limit_blamed(const struct limit *limit)
+const char *time_limit_get_abort_reason(const struct limit *limit)
 {
-    return atomic_load(&limit->blame) == SAID ? limit->text : "";
+    return atomic_load(&limit->reason_state) == REASON_SET ? limit->text : "";
 }

@@ -1,5 +1,5 @@
-/* The states from which a run went on before: a hash table with open addressing, in memory
- * that the workers share with the parent. */
+/* The set of explored states: a hash table with open addressing, in memory that the workers share
+ * with the parent. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -7,34 +7,34 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#define SEEN_FIRST (1 << 12)
-#define SEEN_MOST  (1 << 25) /* then no more are taken in: less is pruned */
+#define SLOTS_MIN (1 << 12)
+#define SLOTS_MAX (1 << 25) /* a full table stores no more states, so some are explored again */
 
-struct seen {
-    size_t size; /* slots in use, a power of two */
+struct visited_set {
+    size_t size; /* current number of slots, a power of two */
     int64_t count;
-    struct seen_entry entry[]; /* key 0: empty */
+    struct visited_entry entry[]; /* hash table slots; key 0: empty */
 };
 
-static size_t room(void)
+static size_t get_hash_table_mmap_size(void)
 {
-    return sizeof(struct seen) + (size_t)SEEN_MOST * sizeof(struct seen_entry);
+    return sizeof(struct visited_set) + (size_t)SLOTS_MAX * sizeof(struct visited_entry);
 }
 
-struct seen *visited_new(void)
+struct visited_set *visited_new(void)
 {
-    struct seen *seen = pages_new(room(), true);
+    struct visited_set *seen = pages_alloc(get_hash_table_mmap_size(), true);
 
-    seen->size = SEEN_FIRST;
+    seen->size = SLOTS_MIN;
     return seen;
 }
 
-void visited_free(struct seen *seen)
+void visited_free(struct visited_set *seen)
 {
-    pages_free(seen, room());
+    pages_free(seen, get_hash_table_mmap_size());
 }
 
-static size_t slot_of(const struct seen *seen, uint64_t key)
+static size_t find_hash_table_slot(const struct visited_set *seen, uint64_t key)
 {
     size_t at = (size_t)(key * UINT64_C(0x9e3779b97f4a7c15) >> 32) & (seen->size - 1);
 
@@ -44,24 +44,24 @@ static size_t slot_of(const struct seen *seen, uint64_t key)
     return at;
 }
 
-bool visited_find(const struct seen *seen, uint64_t key, int32_t *takes_ms)
+bool visited_find(const struct visited_set *seen, uint64_t key, int32_t *takes_ms)
 {
-    const struct seen_entry *entry;
+    const struct visited_entry *entry;
 
     if (seen == NULL || key == 0) {
         return false;
     }
-    entry = &seen->entry[slot_of(seen, key)];
+    entry = &seen->entry[find_hash_table_slot(seen, key)];
     *takes_ms = entry->takes_ms;
     return entry->key != 0;
 }
 
-static bool seen_grow(struct seen *seen)
+static bool grow_table(struct visited_set *seen)
 {
     size_t old = seen->size, i;
-    struct seen_entry *copy;
+    struct visited_entry *copy;
 
-    if (old * 2 > SEEN_MOST) {
+    if (old * 2 > SLOTS_MAX) {
         return false;
     }
     copy = malloc(old * sizeof *copy);
@@ -70,63 +70,61 @@ static bool seen_grow(struct seen *seen)
     seen->size = old * 2;
     for (i = 0; i < old; i++) {
         if (copy[i].key != 0) {
-            seen->entry[slot_of(seen, copy[i].key)] = copy[i];
+            seen->entry[find_hash_table_slot(seen, copy[i].key)] = copy[i];
         }
     }
     free(copy);
     return true;
 }
 
-void visited_add(struct seen *seen, uint64_t key, int32_t takes_ms)
+void visited_add(struct visited_set *seen, uint64_t key, int32_t takes_ms)
 {
-    struct seen_entry *entry;
+    struct visited_entry *entry;
 
     if (seen == NULL || key == 0) {
         return;
     }
-    entry = &seen->entry[slot_of(seen, key)];
+    entry = &seen->entry[find_hash_table_slot(seen, key)];
     if (entry->key != 0) {
         entry->takes_ms = takes_ms > entry->takes_ms ? takes_ms : entry->takes_ms;
         return;
     }
     if ((size_t)seen->count >= seen->size / 4 * 3) {
-        if (!seen_grow(seen)) {
+        if (!grow_table(seen)) {
             return;
         }
-        entry = &seen->entry[slot_of(seen, key)];
+        entry = &seen->entry[find_hash_table_slot(seen, key)];
     }
-    *entry = (struct seen_entry){key, takes_ms};
+    *entry = (struct visited_entry){key, takes_ms};
     seen->count++;
 }
 
-void visited_clear(struct seen *seen)
+void visited_clear(struct visited_set *seen)
 {
     if (seen->count > 0) {
         memset(seen->entry, 0, seen->size * sizeof seen->entry[0]);
     }
-    seen->size = SEEN_FIRST;
+    seen->size = SLOTS_MIN;
     seen->count = 0;
 }
 
-int64_t visited_count(const struct seen *seen)
+int64_t visited_count(const struct visited_set *seen)
 {
     return seen->count;
 }
 
 /* ---- Pages ----------------------------------------------------------------------------------- */
 
-/* Memory by the page, all zero: what nobody touches costs nothing. */
-
-void *pages_new(size_t size, bool shared)
+void *pages_alloc(size_t size, bool shared)
 {
     int flags = (shared ? MAP_SHARED : MAP_PRIVATE) | MAP_ANONYMOUS | MAP_NORESERVE;
-    /* cppcheck-suppress invalidFunctionArg ; no file is behind it */
+    /* cppcheck-suppress invalidFunctionArg ; an anonymous mapping has no file descriptor */
     void *pages = mmap(NULL, size, PROT_READ | PROT_WRITE, flags, -1, 0);
 
-    if (pages == MAP_FAILED) { /* for anonymous memory there is no other reason */
-        memory_end(size);
+    if (pages == MAP_FAILED) { /* an anonymous mapping fails only for lack of memory */
+        memory_exit_out_of_memory(size);
     }
-    /* cppcheck-suppress memleak ; it is the caller's */
+    /* cppcheck-suppress memleak ; the caller owns the mapping */
     return pages;
 }
 

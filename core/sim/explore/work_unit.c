@@ -1,4 +1,4 @@
-/* A piece of work: all faults at all places of one stem, or some random runs. */
+/* Runs one work unit: all one-fault extensions of a fault sequence, or some random sequences. */
 #include "internal.h"
 
 #include <stdlib.h>
@@ -9,15 +9,15 @@ void work_unit_result_fini(struct unit_result *result)
     int i;
 
     for (i = 0; i < result->n_leaves; i++) {
-        free(result->leaf[i].place_ms);
+        free(result->leaf[i].point_ms);
     }
     free(result->leaf);
     free(result->key);
     memset(result, 0, sizeof *result);
 }
 
-/* A copy one larger, now and then, of an array that grows. */
-static void *grown(void *array, int count, size_t size)
+/* Allocates 16 elements at first, and doubles the array when it is full. */
+void *work_unit_grow_array(void *array, int64_t count, size_t size)
 {
     if (count < 16 ? count == 0 : (count & (count - 1)) == 0) {
         array = realloc(array, size * (size_t)(count < 16 ? 16 : count * 2));
@@ -25,280 +25,274 @@ static void *grown(void *array, int count, size_t size)
     return array;
 }
 
-static void keep_keys(struct player *player, struct unit_result *result)
+static void save_visited_states(struct player *player, struct unit_result *result)
 {
     int i;
 
     for (i = 0; i < player->n_keys; i++) {
-        struct seen_entry entry = {
+        struct visited_entry entry = {
             player->key[i].key, player->key[i].takes_ms < 0 ? 0 : player->key[i].takes_ms};
 
         visited_add(player->own, entry.key, entry.takes_ms);
-        result->key = grown(result->key, result->n_keys, sizeof entry);
+        result->key = work_unit_grow_array(result->key, result->n_keys, sizeof entry);
         result->key[result->n_keys++] = entry;
     }
 }
 
-static void keep_places(
+static void save_extendable_fault_sequence(
     const struct player *player, int from, int to, struct leaf leaf, struct unit_result *result)
 {
-    leaf.n_places = to - from;
-    if (leaf.n_places <= 0) {
+    leaf.n_points = to - from;
+    if (leaf.n_points <= 0) {
         return;
     }
-    leaf.place_ms = malloc(sizeof leaf.place_ms[0] * (size_t)leaf.n_places);
-    memcpy(leaf.place_ms, &player->place_ms[from], sizeof leaf.place_ms[0] * (size_t)leaf.n_places);
-    result->leaf = grown(result->leaf, result->n_leaves, sizeof leaf);
+    leaf.point_ms = malloc(sizeof leaf.point_ms[0] * (size_t)leaf.n_points);
+    memcpy(leaf.point_ms, &player->point_ms[from], sizeof leaf.point_ms[0] * (size_t)leaf.n_points);
+    result->leaf = work_unit_grow_array(result->leaf, result->n_leaves, sizeof leaf);
     result->leaf[result->n_leaves++] = leaf;
 }
 
-/* Where the next level's faults strike after this one: before and after its repairs. */
-static void keep_leaf(
+/* Saves the times at which a further fault can be injected: before and after the fault repairs. */
+static void save_fault_injection_points(
     const struct player *player, int32_t at_ms, int32_t item, struct unit_result *result)
 {
     struct leaf leaf = {.at_ms = at_ms, .item = item, .repaired_ms = -1};
 
-    keep_places(player, 0, player->n_before, leaf, result);
-    leaf.repaired_ms = (int32_t)player->course.repaired_ms;
+    save_extendable_fault_sequence(player, 0, player->n_before, leaf, result);
+    leaf.repaired_ms = (int32_t)player->history.repaired_ms;
     if (item >= 0) {
-        keep_places(player, player->n_before, player->n_places, leaf, result);
+        save_extendable_fault_sequence(player, player->n_before, player->n_points, leaf, result);
     }
 }
 
-/* What a run came to. False where the unit ends with it. */
-static bool keep_run(
-    struct unit_place *place, const struct verdict *verdict, const struct sequence *sequence,
+/* Adds a simulation's outcome to the work unit's result. Returns false if the unit must end. */
+static bool record_run_result(
+    struct worker_state *state, const struct verdict *verdict, const struct sequence *sequence,
     struct unit_result *result)
 {
-    if (verdict->end == PLAY_CUT) {
+    if (verdict->end == PLAY_ABORTED) {
         result->stopped = true;
         return false;
     }
-    result->runs++;
-    atomic_fetch_add_explicit(place->runs, 1, memory_order_relaxed);
-    switch (verdict->end) {
-    case PLAY_FAILED:
-    case PLAY_ERROR:
+    atomic_fetch_add_explicit(state->runs, 1, memory_order_relaxed);
+    if (verdict_is_failure_or_abort(verdict)) {
         result->failed = verdict->end == PLAY_FAILED;
         result->broken = !result->failed;
         result->verdict = *verdict;
         result->sequence = *sequence;
         return false;
-    case PLAY_WAITS:
-        result->waits++;
-        break;
-    case PLAY_SAME:
-        result->pruned++;
-        break;
-    default:
-        break;
     }
+    result->waits += verdict->end == PLAY_WAITS;
+    result->pruned += verdict->end == PLAY_PRUNED;
     return true;
 }
 
-/* Is this one worth trying after these? */
-static bool is_due(const struct menu *menu, const struct stem *stem, int item)
+/* Returns false for an undo action whose fault has not been injected in `prefix`. */
+static bool is_fault_or_applicable_undo(
+    const struct fault_list *fault_list, const struct prefix *prefix, int item)
 {
     int i;
 
-    if (!menu->item[item].lifts) {
+    if (!fault_list->item[item].is_undo) {
         return true;
     }
-    for (i = 0; i < stem->n; i++) {
-        if (menu->item[stem->step[i].item].lift == item) {
+    for (i = 0; i < prefix->n; i++) {
+        if (fault_list->item[prefix->step[i].item].undo == item) {
             return true;
         }
     }
     return false;
 }
 
-/* One fault from one copy. False where the unit ends. */
-static bool try_one(
-    struct unit_place *place, const struct stem *stem, int at, int item,
+/* Injects one fault at a checkpoint, and simulates to the end. False if the work unit must end. */
+static bool simulate_fault_from_checkpoint(
+    struct worker_state *state, const struct prefix *prefix, int at, int item,
     const struct sequence *before, struct unit_result *result)
 {
-    struct sequence *sequence = place->sequence;
-    struct player *player = &place->player;
-    const struct work *work = place->work;
-    const struct scenario_action *action = &work->menu->item[item].action;
+    struct sequence *sequence = state->sequence;
+    struct player *player = &state->player;
+    const struct work *work = state->work;
+    const struct scenario_action *action = &work->fault_list->item[item].action;
     struct verdict verdict;
 
     verdict.end = PLAY_OK;
-    atomic_store_explicit(&place->trial->at_ms, stem->place_ms[at], memory_order_relaxed);
-    atomic_store_explicit(&place->trial->item, item, memory_order_relaxed);
-    image_restore(player, &place->image[at]);
+    atomic_store_explicit(&state->trial->at_ms, prefix->point_ms[at], memory_order_relaxed);
+    atomic_store_explicit(&state->trial->item, item, memory_order_relaxed);
+    checkpoint_restore(player, &state->checkpoint[at]);
     player->sequence = NULL;
-    player_do(player, action, false, &verdict);
-    if (verdict.end == PLAY_NOTHING ||
-        (verdict.end == PLAY_OK && run_digest(player->run) == place->image[at].digest)) {
+    player_inject_action(player, action, false, &verdict);
+    if (verdict.end == PLAY_SKIPPED ||
+        (verdict.end == PLAY_OK && run_hash_state(player->run) == state->checkpoint[at].digest)) {
         return true;
     }
     *sequence = *before;
-    sequence_add(sequence, stem->place_ms[at], action, false);
+    fault_sequence_add(sequence, prefix->point_ms[at], action, false);
     player->sequence = sequence;
     sequence->end_ms = run_now_ms(player->run);
     if (verdict.end == PLAY_OK) {
-        if (player_seen(player)) {
-            verdict.end = PLAY_SAME;
+        if (player_test_and_mark_visited(player)) {
+            verdict.end = PLAY_PRUNED;
         } else {
-            player_finish(player, work->places, &verdict);
-            sequence->repaired_ms = player->course.repaired_ms;
+            player_simulate_to_end(player, work->keep_points, &verdict);
+            sequence->repaired_ms = player->history.repaired_ms;
         }
     }
-    if (!keep_run(place, &verdict, sequence, result)) {
+    if (!record_run_result(state, &verdict, sequence, result)) {
         return false;
     }
-    keep_keys(player, result);
-    if (work->places) {
-        keep_leaf(player, stem->place_ms[at], item, result);
+    save_visited_states(player, result);
+    if (work->keep_points) {
+        save_fault_injection_points(player, prefix->point_ms[at], item, result);
     }
     return true;
 }
 
-static void begin_sequence(struct sequence *sequence, const struct stem *stem)
+static void init_fault_sequence(struct sequence *sequence, const struct prefix *prefix)
 {
     memset(sequence, 0, sizeof *sequence);
-    sequence->start = stem->start;
+    sequence->start = prefix->start;
     sequence->repaired_ms = -1;
 }
 
-/* What the stem did, and what was repaired after it. */
-static void play_stem(
-    struct unit_place *place, const struct stem *stem, struct sequence *sequence,
+/* Replays the faults of the fault sequence `prefix`, and the repairs between them. */
+static void replay_fault_sequence_prefix(
+    struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct verdict *verdict)
 {
-    struct player *player = &place->player;
+    struct player *player = &state->player;
     int i;
 
-    begin_sequence(sequence, stem);
+    init_fault_sequence(sequence, prefix);
     player->sequence = sequence;
-    player_begin(player, stem->start);
-    for (i = 0; i < stem->n && verdict->end == PLAY_OK; i++) {
-        const struct scenario_action *action = &place->work->menu->item[stem->step[i].item].action;
+    player_restore_initial_state(player, prefix->start);
+    for (i = 0; i < prefix->n && verdict->end == PLAY_OK; i++) {
+        const struct scenario_action *action =
+            &state->work->fault_list->item[prefix->step[i].item].action;
 
-        player_go(player, stem->step[i].at_ms, verdict);
+        player_simulate_until(player, prefix->step[i].at_ms, verdict);
         if (verdict->end == PLAY_OK) {
-            player_do(player, action, false, verdict);
-            sequence_add(sequence, stem->step[i].at_ms, action, false);
+            player_inject_action(player, action, false, verdict);
+            fault_sequence_add(sequence, prefix->step[i].at_ms, action, false);
         }
-        if (verdict->end == PLAY_OK && stem->step[i].repaired_ms >= 0) {
-            player_go(player, stem->step[i].repaired_ms, verdict);
+        if (verdict->end == PLAY_OK && prefix->step[i].repaired_ms >= 0) {
+            player_simulate_until(player, prefix->step[i].repaired_ms, verdict);
         }
-        if (verdict->end == PLAY_OK && stem->step[i].repaired_ms >= 0) {
-            player_repair(player, verdict);
+        if (verdict->end == PLAY_OK && prefix->step[i].repaired_ms >= 0) {
+            player_repair_faults(player, verdict);
         }
     }
 }
 
-/* Play the stem, and keep a copy at each of its places. */
-static bool copy_places(
-    struct unit_place *place, const struct stem *stem, struct sequence *sequence,
+/* Replays a fault sequence, and saves a checkpoint wherever a further fault can be injected. */
+static bool replay_and_save_checkpoints(
+    struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct unit_result *result)
 {
     struct verdict verdict;
     int i;
 
     verdict.end = PLAY_OK;
-    play_stem(place, stem, sequence, &verdict);
-    for (i = 0; i < stem->n_places && verdict.end == PLAY_OK; i++) {
-        player_go(&place->player, stem->place_ms[i], &verdict);
+    replay_fault_sequence_prefix(state, prefix, sequence, &verdict);
+    for (i = 0; i < prefix->n_points && verdict.end == PLAY_OK; i++) {
+        player_simulate_until(&state->player, prefix->point_ms[i], &verdict);
         if (verdict.end == PLAY_OK) {
-            image_keep(&place->player, &place->image[i]);
+            checkpoint_save(&state->player, &state->checkpoint[i]);
         }
     }
-    return verdict.end == PLAY_OK || keep_run(place, &verdict, sequence, result);
+    return verdict.end == PLAY_OK || record_run_result(state, &verdict, sequence, result);
 }
 
-static void do_stem(
-    struct unit_place *place, const struct stem *stem, struct sequence *sequence,
+static void try_all_faults_after_prefix(
+    struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct unit_result *result)
 {
-    const struct menu *menu = place->work->menu;
+    const struct fault_list *fault_list = state->work->fault_list;
     int at, item;
 
-    if (time_limit_is_over(place->work->limit)) {
+    if (time_limit_is_reached(state->work->limit)) {
         result->stopped = true;
         return;
     }
-    if (!copy_places(place, stem, sequence, result)) {
+    if (!replay_and_save_checkpoints(state, prefix, sequence, result)) {
         return;
     }
-    /* From the last place to the first: a fault that does nothing for a while comes to the
-     * next place in a state from which it was gone on already. */
-    for (at = stem->n_places - 1; at >= 0; at--) {
-        for (item = 0; item < menu->n; item++) {
-            if (time_limit_is_over(place->work->limit)) {
+    /* Try the checkpoints from last to first: a fault with a delayed effect then reaches a state
+     * that was already visited, and its simulation ends early. */
+    for (at = prefix->n_points - 1; at >= 0; at--) {
+        for (item = 0; item < fault_list->n; item++) {
+            if (time_limit_is_reached(state->work->limit)) {
                 result->stopped = true;
                 return;
             }
-            if (is_due(menu, stem, item) && !try_one(place, stem, at, item, sequence, result)) {
+            if (is_fault_or_applicable_undo(fault_list, prefix, item) &&
+                !simulate_fault_from_checkpoint(state, prefix, at, item, sequence, result)) {
                 return;
             }
         }
     }
 }
 
-/* The stem as it is: what happens without any further fault? */
-static void do_bare(
-    struct unit_place *place, const struct stem *stem, struct sequence *sequence,
+/* Simulates a fault sequence without adding a further fault. */
+static void run_without_further_faults(
+    struct worker_state *state, const struct prefix *prefix, struct sequence *sequence,
     struct unit_result *result)
 {
-    struct player *player = &place->player;
+    struct player *player = &state->player;
     struct verdict verdict;
 
     memset(&verdict, 0, sizeof verdict);
-    begin_sequence(sequence, stem);
+    init_fault_sequence(sequence, prefix);
     player->sequence = sequence;
-    player_begin(player, stem->start);
-    player_finish(player, place->work->places, &verdict);
-    sequence->repaired_ms = player->course.repaired_ms;
-    if (keep_run(place, &verdict, sequence, result)) {
-        keep_keys(player, result);
-        keep_leaf(player, 0, -1, result);
+    player_restore_initial_state(player, prefix->start);
+    player_simulate_to_end(player, state->work->keep_points, &verdict);
+    sequence->repaired_ms = player->history.repaired_ms;
+    if (record_run_result(state, &verdict, sequence, result)) {
+        save_visited_states(player, result);
+        save_fault_injection_points(player, 0, -1, result);
     }
 }
 
-static void do_seeds(
-    struct unit_place *place, int64_t unit, struct sequence *sequence, struct unit_result *result)
+static void run_random_fault_sequences(
+    struct worker_state *state, int64_t unit, struct sequence *sequence, struct unit_result *result)
 {
-    const struct explore_setup *setup = place->work->setup;
+    const struct explore_setup *setup = state->work->setup;
     int64_t i = unit * UNIT_SEEDS;
     struct verdict verdict;
 
     for (; i < (unit + 1) * UNIT_SEEDS && i < setup->seeds; i++) {
         result->seed = setup->first_seed + (uint64_t)i;
-        atomic_store_explicit(&place->trial->seed, (long long)result->seed, memory_order_relaxed);
-        if (time_limit_is_over(place->work->limit)) {
+        atomic_store_explicit(&state->trial->seed, (long long)result->seed, memory_order_relaxed);
+        if (time_limit_is_reached(state->work->limit)) {
             result->stopped = true;
             return;
         }
-        sequence_random(place->work->menu, result->seed, sequence);
+        fault_sequence_generate_random(state->work->fault_list, result->seed, sequence);
         if (setup->run.site->n_nodes == 1 && sequence->start == SEQUENCE_TWO) {
             sequence->start = SEQUENCE_ONE;
         }
-        player_play(&place->player, sequence, &verdict);
-        if (!keep_run(place, &verdict, sequence, result)) {
+        player_run_fault_sequence(&state->player, sequence, &verdict);
+        if (!record_run_result(state, &verdict, sequence, result)) {
             return;
         }
     }
 }
 
-void work_unit_run(struct unit_place *place, int64_t unit, struct unit_result *result)
+void work_unit_run(struct worker_state *state, int64_t unit, struct unit_result *result)
 {
-    const struct work *work = place->work;
-    struct player *player = &place->player;
+    const struct work *work = state->work;
+    struct player *player = &state->player;
     struct sequence *sequence = calloc(1, sizeof *sequence);
 
     if (player->own != NULL) {
         visited_clear(player->own);
     }
     player->points = 0;
-    if (work->stem == NULL) {
-        do_seeds(place, unit, sequence, result);
+    if (work->prefix == NULL) {
+        run_random_fault_sequences(state, unit, sequence, result);
     } else if (work->bare) {
-        do_bare(place, &work->stem[unit], sequence, result);
+        run_without_further_faults(state, &work->prefix[unit], sequence, result);
     } else {
-        do_stem(place, &work->stem[unit], sequence, result);
+        try_all_faults_after_prefix(state, &work->prefix[unit], sequence, result);
     }
     result->points = player->points;
     player->sequence = NULL;

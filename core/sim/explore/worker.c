@@ -1,6 +1,6 @@
-/* Processes: each has a region of memory of its own for its runs. They are told through a
- * pipe that there is work, take the next unit from a number that they share, and write what
- * came of it into another pipe. */
+/* The worker processes, each with its own memory region for runs. The parent wakes a worker
+ * through a pipe; the worker claims units from a shared counter, and writes their results to a
+ * second pipe. */
 #include "internal.h"
 
 #include <errno.h>
@@ -14,29 +14,22 @@
 
 #define JOBS_MAX 256
 
-struct pool_mode { /* between the parent and all workers */
+struct pool_shared { /* shared by the parent and all workers */
     atomic_llong next, last, runs;
     struct unit_trial trial[JOBS_MAX];
 };
 
-struct hand { /* a worker, as the parent knows it */
+struct worker { /* the parent's record of one worker */
     pid_t pid;
-    int orders, answers;
-    char *bytes; /* of an answer that is not all there yet */
-    size_t n_bytes, size;
-    bool busy;
+    int wake_fd, result_fd;
+    bool busy, exited;
 };
 
 struct worker_pool {
     const struct work *work;
-    struct pool_mode *shared;
+    struct pool_shared *shared;
     int n;
-    struct hand hand[];
-};
-
-struct parcel {   /* heads an answer */
-    int64_t unit; /* -1: there is no more for this worker */
-    size_t len;   /* of what follows */
+    struct worker worker[];
 };
 
 int64_t worker_pool_now_ms(void)
@@ -49,7 +42,7 @@ int64_t worker_pool_now_ms(void)
 
 /* ---- In the worker ---------------------------------------------------------------------- */
 
-static void worker_put(int fd, const void *bytes, size_t len)
+static void write_to_parent(int fd, const void *bytes, size_t len)
 {
     while (len > 0) {
         ssize_t n = write(fd, bytes, len);
@@ -65,48 +58,43 @@ static void worker_put(int fd, const void *bytes, size_t len)
     }
 }
 
+/* Sends the index of a work unit, its result, and the arrays that the result points to. */
 static void send_result(int fd, int64_t unit, struct unit_result *result)
 {
-    struct parcel parcel = {unit, sizeof *result};
     int i;
 
-    parcel.len += (size_t)result->n_keys * sizeof result->key[0];
+    write_to_parent(fd, &unit, sizeof unit);
+    write_to_parent(fd, result, sizeof *result);
+    write_to_parent(fd, result->key, (size_t)result->n_keys * sizeof result->key[0]);
+    write_to_parent(fd, result->leaf, (size_t)result->n_leaves * sizeof result->leaf[0]);
     for (i = 0; i < result->n_leaves; i++) {
-        parcel.len += sizeof result->leaf[0];
-        parcel.len += (size_t)result->leaf[i].n_places * sizeof result->leaf[i].place_ms[0];
-    }
-    worker_put(fd, &parcel, sizeof parcel);
-    worker_put(fd, result, sizeof *result);
-    worker_put(fd, result->key, (size_t)result->n_keys * sizeof result->key[0]);
-    worker_put(fd, result->leaf, (size_t)result->n_leaves * sizeof result->leaf[0]);
-    for (i = 0; i < result->n_leaves; i++) {
-        worker_put(
-            fd, result->leaf[i].place_ms,
-            (size_t)result->leaf[i].n_places * sizeof result->leaf[i].place_ms[0]);
+        write_to_parent(
+            fd, result->leaf[i].point_ms,
+            (size_t)result->leaf[i].n_points * sizeof result->leaf[i].point_ms[0]);
     }
 }
 
-static void work_on(struct worker_pool *worker_pool, int number, int orders, int answers)
+static void run_worker_loop(struct worker_pool *worker_pool, int number, int wake_fd, int result_fd)
 {
-    struct unit_place *place = calloc(1, sizeof *place);
+    struct worker_state *state = calloc(1, sizeof *state);
     const struct work *work = worker_pool->work;
     struct baton_error error;
-    struct parcel end = {-1, 0};
-    char order;
+    int64_t end = -1; /* sent instead of a work unit's index when the batch is finished */
+    char wakeup;
 
-    if (player_init(&place->player, work->setup, work->bound_ms, &error) != BATON_OK) {
+    if (player_init(&state->player, work->setup, work->bound_ms, &error) != BATON_OK) {
         _exit(1);
     }
-    place->player.limit = work->limit;
-    place->work = work;
-    place->sequence = calloc(1, sizeof *place->sequence);
-    place->runs = &worker_pool->shared->runs;
-    place->trial = &worker_pool->shared->trial[number];
-    if (work->stem != NULL && !work->setup->unpruned) {
-        place->player.seen = work->seen;
-        place->player.own = visited_new();
+    state->player.limit = work->limit;
+    state->work = work;
+    state->sequence = calloc(1, sizeof *state->sequence);
+    state->runs = &worker_pool->shared->runs;
+    state->trial = &worker_pool->shared->trial[number];
+    if (work->prefix != NULL && !work->setup->unpruned) {
+        state->player.seen = work->seen;
+        state->player.own = visited_new();
     }
-    while (read(orders, &order, 1) == 1) {
+    while (read(wake_fd, &wakeup, 1) == 1) {
         for (;;) {
             int64_t unit = atomic_fetch_add(&worker_pool->shared->next, 1);
             struct unit_result result = {0};
@@ -114,46 +102,46 @@ static void work_on(struct worker_pool *worker_pool, int number, int orders, int
             if (unit >= atomic_load(&worker_pool->shared->last)) {
                 break;
             }
-            work_unit_run(place, unit, &result);
-            send_result(answers, unit, &result);
+            work_unit_run(state, unit, &result);
+            send_result(result_fd, unit, &result);
             work_unit_result_fini(&result);
         }
-        worker_put(answers, &end, sizeof end);
+        write_to_parent(result_fd, &end, sizeof end);
     }
     _exit(0);
 }
 
 /* ---- In the parent ------------------------------------------------------------------------ */
 
-static bool start_hand(struct worker_pool *worker_pool, struct hand *hand)
+static bool start_worker(struct worker_pool *worker_pool, struct worker *worker)
 {
-    int orders[2], answers[2];
+    int wake_fd[2], result_fd[2];
     pid_t parent = getpid();
 
-    if (pipe2(orders, O_CLOEXEC) != 0) {
+    if (pipe2(wake_fd, O_CLOEXEC) != 0) {
         return false;
     }
-    if (pipe2(answers, O_CLOEXEC) != 0) {
-        close(orders[0]);
-        close(orders[1]);
+    if (pipe2(result_fd, O_CLOEXEC) != 0) {
+        close(wake_fd[0]);
+        close(wake_fd[1]);
         return false;
     }
-    hand->pid = fork();
-    if (hand->pid == 0) {
-        child_begin(parent);
-        close(orders[1]);
-        close(answers[0]);
-        work_on(worker_pool, (int)(hand - worker_pool->hand), orders[0], answers[1]);
+    worker->pid = fork();
+    if (worker->pid == 0) {
+        child_init(parent);
+        close(wake_fd[1]);
+        close(result_fd[0]);
+        run_worker_loop(worker_pool, (int)(worker - worker_pool->worker), wake_fd[0], result_fd[1]);
     }
-    close(orders[0]);
-    close(answers[1]);
-    if (hand->pid < 0) {
-        close(orders[1]);
-        close(answers[0]);
+    close(wake_fd[0]);
+    close(result_fd[1]);
+    if (worker->pid < 0) {
+        close(wake_fd[1]);
+        close(result_fd[0]);
         return false;
     }
-    hand->orders = orders[1];
-    hand->answers = answers[0];
+    worker->wake_fd = wake_fd[1];
+    worker->result_fd = result_fd[0];
     return true;
 }
 
@@ -166,18 +154,18 @@ enum baton_err worker_pool_new(
 
     jobs = jobs > JOBS_MAX ? JOBS_MAX : jobs;
     jobs = jobs > work->n_units ? (int)work->n_units : jobs;
-    worker_pool = calloc(1, sizeof *worker_pool + (size_t)jobs * sizeof worker_pool->hand[0]);
+    worker_pool = calloc(1, sizeof *worker_pool + (size_t)jobs * sizeof worker_pool->worker[0]);
     worker_pool->work = work;
-    worker_pool->shared = pages_new(sizeof *worker_pool->shared, true);
+    worker_pool->shared = pages_alloc(sizeof *worker_pool->shared, true);
     for (i = 0; i < jobs; i++) {
-        if (!start_hand(worker_pool, &worker_pool->hand[worker_pool->n])) {
+        if (!start_worker(worker_pool, &worker_pool->worker[worker_pool->n])) {
             break;
         }
         worker_pool->n++;
     }
     if (worker_pool->n == 0 && jobs > 0) {
         worker_pool_free(worker_pool);
-        return baton_fail(error, BATON_IO, "no worker can be started: %s", strerror(errno));
+        return baton_fail(error, BATON_IO, "can't start a worker process: %s", strerror(errno));
     }
     *out = worker_pool;
     return BATON_OK;
@@ -191,105 +179,72 @@ void worker_pool_free(struct worker_pool *worker_pool)
         return;
     }
     for (i = 0; i < worker_pool->n; i++) {
-        if (worker_pool->hand[i].pid > 0) {
-            kill(worker_pool->hand[i].pid, SIGKILL);
-            waitpid(worker_pool->hand[i].pid, NULL, 0);
+        if (worker_pool->worker[i].pid > 0) {
+            kill(worker_pool->worker[i].pid, SIGKILL);
+            waitpid(worker_pool->worker[i].pid, NULL, 0);
         }
-        close(worker_pool->hand[i].orders);
-        close(worker_pool->hand[i].answers);
-        free(worker_pool->hand[i].bytes);
+        close(worker_pool->worker[i].wake_fd);
+        close(worker_pool->worker[i].result_fd);
     }
     pages_free(worker_pool->shared, sizeof *worker_pool->shared);
     free(worker_pool);
 }
 
-static void take_bytes(void *to, const char **from, size_t len)
+/* Reads `len` bytes into `bytes`, which it returns. Reads fewer only if the worker has exited. */
+static void *read_from_worker(struct worker *worker, void *bytes, size_t len)
 {
-    if (len > 0) {
-        memcpy(to, *from, len);
+    size_t done = 0;
+
+    while (done < len && !worker->exited) {
+        ssize_t n = read(worker->result_fd, (char *)bytes + done, len - done);
+
+        worker->exited = n == 0 || (n < 0 && errno != EINTR);
+        done += n > 0 ? (size_t)n : 0;
     }
-    *from += len;
+    return bytes;
 }
 
-/* An answer that is complete becomes a result. */
-static void unpack(const char *bytes, struct unit_result *result)
+static void *read_array_from_worker(struct worker *worker, int count, size_t size)
 {
-    size_t len;
-    int i;
+    return read_from_worker(worker, calloc((size_t)count + 1, size), (size_t)count * size);
+}
 
-    take_bytes(result, &bytes, sizeof *result);
-    result->key = NULL;
-    result->leaf = NULL;
-    len = (size_t)result->n_keys * sizeof result->key[0];
-    result->key = malloc(len + 1);
-    take_bytes(result->key, &bytes, len);
-    len = (size_t)result->n_leaves * sizeof result->leaf[0];
-    result->leaf = calloc(1, len + 1);
-    take_bytes(result->leaf, &bytes, len);
-    for (i = 0; i < result->n_leaves; i++) {
+/* Reads one message, which a worker writes without a pause. Returns true if it was a result. A
+ * result that the worker's exit has truncated can still be freed. */
+static bool receive_result(struct worker *worker, int64_t first, struct unit_result *results)
+{
+    struct unit_result *result;
+    int64_t unit = -1;
+
+    read_from_worker(worker, &unit, sizeof unit);
+    if (worker->exited || unit < 0) {
+        worker->busy = false;
+        return false;
+    }
+    result = read_from_worker(worker, &results[unit - first], sizeof *result);
+    result->key = read_array_from_worker(worker, result->n_keys, sizeof result->key[0]);
+    result->leaf = read_array_from_worker(worker, result->n_leaves, sizeof result->leaf[0]);
+    for (int i = 0; i < result->n_leaves; i++) {
         struct leaf *leaf = &result->leaf[i];
 
-        len = (size_t)leaf->n_places * sizeof leaf->place_ms[0];
-        leaf->place_ms = malloc(len + 1);
-        take_bytes(leaf->place_ms, &bytes, len);
+        leaf->point_ms = read_array_from_worker(worker, leaf->n_points, sizeof leaf->point_ms[0]);
     }
+    return true;
 }
 
-/* Read what is there. False where the worker has ended. */
-static bool hear(struct hand *hand)
+/* Formats the fault that a worker is trying ("crash at 12.3 s"), or its random seed's options. */
+static void format_worker_current_fault(
+    const struct worker_pool *worker_pool, const struct worker *worker, char *text, size_t size)
 {
-    ssize_t n;
-
-    if (hand->size - hand->n_bytes < 65536) {
-        hand->size = hand->size * 2 + 131072;
-        hand->bytes = realloc(hand->bytes, hand->size);
-    }
-    n = read(hand->answers, hand->bytes + hand->n_bytes, hand->size - hand->n_bytes);
-    if (n < 0) {
-        return errno == EINTR;
-    }
-    hand->n_bytes += (size_t)n;
-    return n > 0;
-}
-
-/* Take all answers that are complete. Returns how many units. */
-static int take_answers(struct hand *hand, int64_t first, struct unit_result *results)
-{
-    struct parcel parcel;
-    size_t at = 0;
-    int units = 0;
-
-    while (hand->n_bytes - at >= sizeof parcel) {
-        memcpy(&parcel, hand->bytes + at, sizeof parcel);
-        if (hand->n_bytes - at - sizeof parcel < parcel.len) {
-            break;
-        }
-        if (parcel.unit < 0) {
-            hand->busy = false;
-        } else {
-            unpack(hand->bytes + at + sizeof parcel, &results[parcel.unit - first]);
-            units++;
-        }
-        at += sizeof parcel + parcel.len;
-    }
-    memmove(hand->bytes, hand->bytes + at, hand->n_bytes - at);
-    hand->n_bytes -= at;
-    return units;
-}
-
-/* "crash at 12.3 s", or the seed that does it again. */
-static void say_trial(
-    const struct worker_pool *worker_pool, const struct hand *hand, char *text, size_t size)
-{
-    struct unit_trial *trial = &worker_pool->shared->trial[hand - worker_pool->hand];
+    struct unit_trial *trial = &worker_pool->shared->trial[worker - worker_pool->worker];
     const struct scenario_action *action =
-        &worker_pool->work->menu->item[atomic_load(&trial->item)].action;
+        &worker_pool->work->fault_list->item[atomic_load(&trial->item)].action;
     double at_s = (double)atomic_load(&trial->at_ms) / 1000;
 
-    if (worker_pool->work->stem == NULL) {
+    if (worker_pool->work->prefix == NULL) {
         snprintf(text, size, "--seeds 1 --seed %lld", (long long)atomic_load(&trial->seed));
     } else if (action->kind == SCENARIO_FAULT) {
-        snprintf(text, size, "%s at %.3f s", sim_fault_row(action->fault.kind)->name, at_s);
+        snprintf(text, size, "%s at %.3f s", sim_fault_definition(action->fault.kind)->name, at_s);
     } else {
         snprintf(
             text, size, "%s at %.3f s",
@@ -301,38 +256,40 @@ static void say_trial(
     }
 }
 
-static enum baton_err died(
-    const struct worker_pool *worker_pool, struct hand *hand, struct baton_error *error)
+static enum baton_err report_worker_exit(
+    const struct worker_pool *worker_pool, struct worker *worker, struct baton_error *error)
 {
     char trial[GROUP_TEXT_MAX];
     int status = 0;
 
-    kill(hand->pid, SIGKILL);
-    waitpid(hand->pid, &status, 0);
-    hand->pid = 0; /* it may be another one's from now on */
+    kill(worker->pid, SIGKILL);
+    waitpid(worker->pid, &status, 0);
+    worker->pid = 0; /* the pid may be reused from now on */
     if (WIFSIGNALED(status) && WTERMSIG(status) != SIGKILL) {
-        say_trial(worker_pool, hand, trial, sizeof trial);
+        format_worker_current_fault(worker_pool, worker, trial, sizeof trial);
         return baton_fail(
-            error, BATON_BUG, "a worker was ended by a signal: %s; it tried %s",
+            error, BATON_BUG, "a worker process was killed by a signal: %s; it was trying %s",
             strsignal(WTERMSIG(status)), trial);
     }
     return baton_fail(
-        error, BATON_IO, "a worker ended: it had no memory, or could not load the policy");
+        error, BATON_IO,
+        "a worker process exited: it ran out of memory, or could not load the policy");
 }
 
-static int busy_hands(const struct worker_pool *worker_pool, struct pollfd *fds)
+static int fill_poll_fds(const struct worker_pool *worker_pool, struct pollfd *fds)
 {
     int n = 0, i;
 
     for (i = 0; i < worker_pool->n; i++) {
         fds[i] = (struct pollfd){
-            .fd = worker_pool->hand[i].busy ? worker_pool->hand[i].answers : -1, .events = POLLIN};
-        n += worker_pool->hand[i].busy;
+            .fd = worker_pool->worker[i].busy ? worker_pool->worker[i].result_fd : -1,
+            .events = POLLIN};
+        n += worker_pool->worker[i].busy;
     }
     return n;
 }
 
-enum baton_err worker_pool_do(
+enum baton_err worker_pool_run_work_units(
     struct worker_pool *worker_pool, int64_t first, int64_t last, struct unit_result *results,
     worker_pool_tick_fn *tick, void *arg, struct baton_error *error)
 {
@@ -343,24 +300,24 @@ enum baton_err worker_pool_do(
     atomic_store(&worker_pool->shared->next, first);
     atomic_store(&worker_pool->shared->last, last);
     for (i = 0; i < worker_pool->n; i++) {
-        worker_pool->hand[i].busy = write(worker_pool->hand[i].orders, "g", 1) == 1;
+        worker_pool->worker[i].busy = write(worker_pool->worker[i].wake_fd, "g", 1) == 1;
     }
-    while (busy_hands(worker_pool, fds) > 0) {
+    while (fill_poll_fds(worker_pool, fds) > 0) {
         int n = poll(fds, (nfds_t)worker_pool->n, TICK_MS);
 
         for (i = 0; i < worker_pool->n && n > 0; i++) {
             if (fds[i].revents == 0) {
                 continue;
             }
-            if (!hear(&worker_pool->hand[i])) {
-                return died(worker_pool, &worker_pool->hand[i], error);
+            units += receive_result(&worker_pool->worker[i], first, results);
+            if (worker_pool->worker[i].exited) {
+                return report_worker_exit(worker_pool, &worker_pool->worker[i], error);
             }
-            units += take_answers(&worker_pool->hand[i], first, results);
         }
         if (!tick(arg, atomic_load(&worker_pool->shared->runs), units)) {
             return BATON_REFUSED;
         }
     }
-    /* A worker may have made runs after the last look at their number, and have ended. */
+    /* Report progress once more: a worker may have finished further runs since the last report. */
     return tick(arg, atomic_load(&worker_pool->shared->runs), units) ? BATON_OK : BATON_REFUSED;
 }

@@ -1,4 +1,4 @@
-/* The world of a run, as the configuration, the scenario and the policy say it. */
+/* Builds the simulated world of a run from the configuration, the scenario and the policy. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -6,23 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A port that the configuration sets by that name; 0: none. */
-static int port_of(const struct run *run, const char *name)
-{
-    int i;
-
-    for (i = 0; i < run->site.n_params; i++) {
-        if (strcmp(run->site.param[i].name, name) == 0) {
-            long port = strtol(run->site.param[i].value, NULL, 10);
-
-            return port > 0 && port < 65536 ? (int)port : 0;
-        }
-    }
-    return 0;
-}
-
-/* What the scenario sets, over what the configuration sets. */
-static void set_params(struct run *run)
+/* Copies the group's configuration, and overrides its settings with those of the scenario. */
+static void apply_scenario_settings(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     int n = run->setup.site->n_params, i, at;
@@ -31,7 +16,7 @@ static void set_params(struct run *run)
     if (scenario->n_sets == 0) {
         return;
     }
-    run->param = memory_zeroed((size_t)n + (size_t)scenario->n_sets, sizeof run->param[0]);
+    run->param = memory_calloc((size_t)n + (size_t)scenario->n_sets, sizeof run->param[0]);
     for (i = 0; i < n; i++) {
         run->param[i] = run->setup.site->param[i];
     }
@@ -45,15 +30,16 @@ static void set_params(struct run *run)
     run->site.n_params = n;
 }
 
-/* The usual ports of ssh and WinRM are always open in the simulated world; 0: there is no other. */
-static int login_port_of(const struct run *run)
+/* Returns the configured login port, or 0. The default ssh and WinRM ports are always open. */
+static int get_login_port(const struct site *site)
 {
-    int winrm = port_of(run, "winrm_port");
+    int at = names_find(NAMES_OF(site->param, site->n_params), "winrm_port");
+    long winrm = at >= 0 ? strtol(site->param[at].value, NULL, 10) : 0;
 
-    return winrm > 0 ? winrm : run->site.node[0].login_port;
+    return winrm > 0 && winrm < 65536 ? (int)winrm : site->node[0].login_port;
 }
 
-static bool is_windows(const struct site_node *node)
+static bool is_windows_node(const struct site_node *node)
 {
     const char *transport = node->transport;
 
@@ -61,58 +47,47 @@ static bool is_windows(const struct site_node *node)
            (strcmp(transport, "winrm") == 0 || strcmp(transport, "ssh-powershell") == 0);
 }
 
-static enum baton_err make_world(struct run *run, struct baton_error *error)
+static void create_simulated_world(struct run *run)
 {
     const struct site *site = &run->site;
-    int node_port = login_port_of(run);
+    int node_port = get_login_port(site);
     struct sim *sim = run->sim = sim_new(run->setup.seed);
     int i;
 
     for (i = 0; i < site->n_nodes; i++) {
-        if (sim_add_node(sim, site->node[i].name, site->node[i].address) == NULL) {
-            return baton_fail(error, BATON_LIMIT, "more than %d nodes", SIM_NODES_MAX);
-        }
-        sim->node[i].system = site->node[i].transport == NULL ? SIM_ANY_SYSTEM
-                              : is_windows(&site->node[i])    ? SIM_WINDOWS
-                                                              : SIM_LINUX;
-        if (!run_among_peers(run) && run->setup.pool == NULL &&
+        sim_add_node(sim, site->node[i].name, site->node[i].address);
+        sim->node[i].system = site->node[i].transport == NULL   ? SIM_ANY_SYSTEM
+                              : is_windows_node(&site->node[i]) ? SIM_WINDOWS
+                                                                : SIM_LINUX;
+        if (!run_is_peer_mode(run) && run->setup.pool == NULL &&
             (site->is_controller[i] ||
              (site->node[i].transport != NULL && strcmp(site->node[i].transport, "local") == 0))) {
             sim->home = i;
         }
     }
-    /* A node of an NLB cluster has all addresses of the cluster, or none. */
-    for (i = 0; i < site_n_addresses(site); i++) {
+    /* A node of a Windows NLB cluster has all addresses of the cluster, or none. */
+    for (i = 0; i < site_count_floating_ips(site); i++) {
         sim_add_address(
-            sim, site_address(site, i).ip, site->n_further > 0 && !is_windows(&site->node[0]));
-    }
-    if (site->gateway != NULL) {
-        snprintf(sim->gateway, sizeof sim->gateway, "%s", site->gateway);
+            sim, site_get_floating_ip(site, i).ip,
+            site->n_further > 0 && !is_windows_node(&site->node[0]));
     }
     if (node_port > 0) {
         sim->ssh_port = node_port;
     }
-    sim->has_share = site->share != NULL && !is_windows(&site->node[0]); /* SMB writes through */
+    /* Windows nodes have no delayed writes to the share, because SMB writes through. */
+    sim->has_share = site->share != NULL && !is_windows_node(&site->node[0]);
     sim->no_fence_hook = run->setup.no_fence_hook;
     sim->shared = run->setup.pool != NULL;
-    sim_place_store(sim, run->setup.store.n_members, run->setup.store.on_node);
+    sim_set_etcd_members(sim, run->setup.store.n_members, run->setup.store.on_node);
     sim->unchecked = run->setup.unchecked;
-    sim->on_trace = trace_world;
+    sim->on_trace = trace_on_simulator_event;
     sim->on_trace_arg = run;
-    if (run_among_peers(run)) {
-        const struct run_peers *peers = run->setup.peers;
-
-        sim_set_peers(
-            sim, &(struct sim_peers){
-                     .times = peers->times,
-                     .guardian = peers->guardian,
-                     .peer_consent = peers->peer_consent,
-                 });
+    if (run_is_peer_mode(run)) {
+        sim_enable_peer_mode(sim, run->setup.peers);
     }
-    return BATON_OK;
 }
 
-/* The `at`s by time; those of one time stay as they stand. */
+/* Sorts the scenario's timed events into run->order, and counts those tied to a failover step. */
 static void sort_events(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
@@ -132,77 +107,77 @@ static void sort_events(struct run *run)
     }
 }
 
-enum baton_err build_world(struct run *run, struct baton_error *error)
+void build_world(struct run *run)
 {
-    set_params(run);
+    apply_scenario_settings(run);
     if (!run->setup.second) {
         sort_events(run);
     }
-    return make_world(run, error);
+    create_simulated_world(run);
 }
 
-/* "address" is each floating address. */
-static void move_thing(struct sim *sim, const char *thing)
+/* Marks a resource as one that moves with the group. "address" means all floating addresses. */
+static void declare_resource_movable(struct sim *sim, const char *resource)
 {
-    if (strcmp(thing, "address") != 0 || sim->n_addresses == 0) {
-        sim_moves_with_baton(sim, thing);
+    if (strcmp(resource, "address") != 0 || sim->n_addresses == 0) {
+        sim_add_movable_resource(sim, resource);
         return;
     }
     for (int i = 0; i < sim->n_addresses; i++) {
-        sim_moves_with_baton(sim, sim->address[i].thing);
+        sim_add_movable_resource(sim, sim->address[i].resource);
     }
 }
 
-/* Faults may name the start and the stop of a resource. */
-static void declare_effects(struct sim *sim, const char *thing)
+/* Declares the names "RESOURCE.start" and "RESOURCE.stop", so that faults can refer to them. */
+static void declare_start_stop_command_names(struct sim *sim, const char *resource)
 {
     char effect[SIM_NAME_MAX];
 
-    snprintf(effect, sizeof effect, "%s.start", thing);
-    sim_declares(sim, effect);
-    snprintf(effect, sizeof effect, "%s.stop", thing);
-    sim_declares(sim, effect);
+    snprintf(effect, sizeof effect, "%s.start", resource);
+    sim_declare_command_name(sim, effect);
+    snprintf(effect, sizeof effect, "%s.stop", resource);
+    sim_declare_command_name(sim, effect);
 }
 
-/* Before the first request: what goes where the baton goes, and who has it. A floating address
- * that is no resource is up on
- * every node, as all is that it does not move. */
-void build_on_stage(struct run *run, const struct policy *policy)
+/* Declares the policy's resources and starts them on the initially running nodes. A floating
+ * address that is not a resource is up on every node, like everything else that does not move. */
+void build_declare_resources(struct run *run, const struct policy *policy)
 {
     const struct policy_table *table = policy_table(policy);
     bool floats = run->site.floating != NULL, address = false;
     const char *effect;
     int i;
 
-    for (i = 0; (effect = policy_declared(policy, i)) != NULL; i++) {
-        sim_declares(run->sim, effect);
+    for (i = 0; (effect = policy_get_action_effect_name(policy, i)) != NULL; i++) {
+        sim_declare_command_name(run->sim, effect);
     }
     for (i = 0; i < table->rules.n_fences; i++) {
-        run->sim->hears_nodes |= strcmp(table->rules.fence[i].name, SIM_LEVEL_ARP) == 0 ||
-                                 strcmp(table->rules.fence[i].name, SIM_LEVEL_SHARE) == 0;
+        run->sim->models_arp |= strcmp(table->rules.fence[i].name, SIM_LEVEL_ARP) == 0 ||
+                                strcmp(table->rules.fence[i].name, SIM_LEVEL_SHARE) == 0;
     }
     for (i = 0; i < table->rules.n_resources; i++) {
         sim_declare_resource(
-            run->sim, table->resource[i].thing, table->resource[i].port,
+            run->sim, table->resource[i].sim_name, table->resource[i].port,
             table->rules.resource[i].exclusive);
     }
     for (i = 0; i < table->rules.n_resources; i++) {
-        declare_effects(run->sim, table->resource[i].thing);
-        move_thing(run->sim, table->resource[i].thing);
-        address |= sim_is_address(table->resource[i].thing);
+        declare_start_stop_command_names(run->sim, table->resource[i].sim_name);
+        declare_resource_movable(run->sim, table->resource[i].sim_name);
+        address |= sim_is_address_resource(table->resource[i].sim_name);
     }
     if (floats && !address) {
         for (i = 0; i < run->site.n_nodes; i++) {
             for (int j = 0; j < run->sim->n_addresses; j++) {
-                sim_thing(&run->sim->node[i], run->sim->address[j].thing)->up = true;
+                sim_node_find_or_add_resource(&run->sim->node[i], run->sim->address[j].resource)
+                    ->up = true;
             }
         }
-        sim_changed(run->sim);
+        sim_recompute_availability(run->sim);
     }
     for (i = 0; i < run->site.n_nodes; i++) {
         if (run->setup.second ? i == run->setup.second_node : run->scenario->serves[i]) {
-            sim_serves_at_start(run->sim, i);
+            sim_set_initially_active(run->sim, i);
         }
     }
-    run->staged = true;
+    run->resources_declared = true;
 }

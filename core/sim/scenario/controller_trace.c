@@ -1,58 +1,59 @@
-/* The controller's news: steps, notices, probes whose status changed. */
+/* Turns the controller's records (steps, notices, probe changes) into timeline entries. */
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static void news_status(struct run *run, const struct group_record *news, const char *words)
+static void trace_probe_change(
+    struct run *run, const struct group_record *record, const char *message)
 {
-    struct run_entry entry = {.kind = RUN_PROBE, .node = news->node, .level = WORLD_INFO};
+    struct run_entry entry = {.kind = RUN_PROBE, .node = record->node, .level = WORLD_INFO};
 
-    if (run->speaker != GROUP_NOBODY && run->speaker != news->node) {
-        return; /* its own Baton has said it */
+    if (run->reporter != GROUP_NOBODY && run->reporter != record->node) {
+        return; /* the peer on the probed node has already reported the change */
     }
-    trace_point(run, RUN_PROBE, news->node, false, words);
-    entry.outcome = (enum group_outcome)news->to;
-    entry.name = news->name;
-    trace_line(run, &entry, "%s %s", run_node_name(run, news->node), words);
+    record_fault_injection_point(run, RUN_PROBE, record->node, false, message);
+    entry.outcome = (enum group_outcome)record->to;
+    entry.name = record->name;
+    trace_add_timeline_entry(run, &entry, "%s %s", run_node_name(run, record->node), message);
 }
 
-static void news_step(
-    struct run *run, const struct group *g, const struct group_record *news, const char *words)
+static void add_step_to_timeline(
+    struct run *run, const struct group *g, const struct group_record *record, const char *message)
 {
-    bool begins = news->kind == GROUP_REC_STEP_RUNS;
+    bool begins = record->kind == GROUP_REC_STEP_RUNS;
     struct run_entry entry = {
         .kind = RUN_STEP,
-        .node = news->node,
+        .node = record->node,
         .begins = begins,
-        .level = controller_level(news),
-        .epoch = news->epoch,
-        .outcome = (enum group_outcome)news->outcome,
-        .name = begins ? news->text : news->name};
+        .level = controller_record_log_level(record),
+        .epoch = record->epoch,
+        .outcome = (enum group_outcome)record->outcome,
+        .name = begins ? record->text : record->name};
 
-    trace_point(run, RUN_STEP, news->node, begins, entry.name);
-    inject_step(run, entry.name, news->node, begins);
-    if (begins && news->move_kind == GROUP_MOVE_REMEDIATION && news->step == 0 &&
-        news->attempt <= 1) {
-        livelock_remediation(run, g, &g->move);
-        if (news->step_kind != GROUP_STEP_REMEDIATION) { /* A restart is known by its name too. */
-            inject_step(
-                run, g->rules.remediation[g->move.remediation].action.name, news->node, true);
+    record_fault_injection_point(run, RUN_STEP, record->node, begins, entry.name);
+    inject_schedule_actions_for_step(run, entry.name, record->node, begins);
+    if (begins && record->move_kind == GROUP_MOVE_REMEDIATION && record->step == 0 &&
+        record->attempt <= 1) {
+        livelock_count_remediation(run, g);
+        /* a scenario's step() also matches a restart */
+        if (record->step_kind != GROUP_STEP_REMEDIATION) {
+            inject_schedule_actions_for_step(
+                run, g->rules.remediation[g->move.remediation].action.name, record->node, true);
         }
     }
-    if (begins && news->step_kind == GROUP_STEP_FENCE) {
-        trace_first(run, SCENARIO_NEVER_FENCE);
+    if (begins && record->step_kind == GROUP_STEP_FENCE) {
+        record_first_occurrence_time(run, SCENARIO_NEVER_FENCE);
     }
-    if (begins && news->attempt > 1) {
-        trace_line(run, &entry, "%s begins, attempt %d", words, news->attempt);
+    if (begins && record->attempt > 1) {
+        trace_add_timeline_entry(run, &entry, "%s begins, attempt %d", message, record->attempt);
     } else {
-        trace_line(run, &entry, "%s%s", words, begins ? " begins" : "");
+        trace_add_timeline_entry(run, &entry, "%s%s", message, begins ? " begins" : "");
     }
 }
 
-/* A node's state changes, and the notice that comes with it gives the same reason: once is
- * enough. */
-static void say_once(struct run *run, const struct group_record *news)
+/* Drops the reason from the timeline's last state change if this notification repeats it. */
+static void drop_repeated_timeline_reason(struct run *run, const struct group_record *record)
 {
     struct run_entry *state;
 
@@ -60,104 +61,109 @@ static void say_once(struct run *run, const struct group_record *news)
         return;
     }
     state = &run->timeline.entry[run->state_line];
-    if (state->at_ms == run->sim->now_ms && state->node == news->node &&
-        (news->notice == GROUP_NOTICE_COMPLETED || strstr(news->text, run->state_why) != NULL)) {
+    if (state->at_ms == run->sim->now_ms && state->node == record->node &&
+        (record->notice == GROUP_NOTICE_COMPLETED ||
+         strstr(record->text, run->state_why) != NULL)) {
         char text[GROUP_TEXT_MAX];
 
         snprintf(
             text, sizeof text, "%s %s → %s", run_node_name(run, state->node),
             fsm_state_name(state->from), fsm_state_name(state->to));
-        timeline_retell(&run->timeline, run->state_line, text);
+        timeline_set_text(&run->timeline, run->state_line, text);
     }
     run->state_line = -1;
 }
 
-static void news_transition(struct run *run, const struct group_record *news, const char *words)
+static void add_state_change_to_timeline(
+    struct run *run, const struct group_record *record, const char *message)
 {
-    struct run_entry entry = {.kind = RUN_STATE, .node = news->node, .level = WORLD_INFO};
+    struct run_entry entry = {.kind = RUN_STATE, .node = record->node, .level = WORLD_INFO};
 
-    entry.from = (enum fsm_state)news->from;
-    entry.to = (enum fsm_state)news->to;
-    run->state_line = trace_line(run, &entry, "%s", words);
-    snprintf(run->state_why, sizeof run->state_why, "%s", news->text);
+    entry.from = (enum fsm_state)record->from;
+    entry.to = (enum fsm_state)record->to;
+    run->state_line = trace_add_timeline_entry(run, &entry, "%s", message);
+    snprintf(run->state_why, sizeof run->state_why, "%s", record->text);
 }
 
-static void news_notice(struct run *run, const struct group_record *news)
+static void add_notice_to_timeline(struct run *run, const struct group_record *record)
 {
     struct run_entry entry = {
-        .kind = RUN_NOTICE, .node = news->node, .level = controller_level(news)};
+        .kind = RUN_NOTICE, .node = record->node, .level = controller_record_log_level(record)};
 
-    if (news->notice == GROUP_NOTICE_DOWN || news->notice == GROUP_NOTICE_UP) {
-        return; /* the timeline has the outage as the simulated client saw it */
+    if (record->notice == GROUP_NOTICE_DOWN || record->notice == GROUP_NOTICE_UP) {
+        return; /* the timeline already has the outage, as measured by the simulated client */
     }
-    if (news->notice == GROUP_NOTICE_FAILOVER && news->move_kind != (int)GROUP_MOVE_MANUAL) {
-        trace_first(run, SCENARIO_NEVER_FAILOVER);
-    } else if (news->notice == GROUP_NOTICE_FAILOVER || news->notice == GROUP_NOTICE_FAILBACK) {
-        trace_first(run, SCENARIO_NEVER_FAILBACK);
-    } else if (news->notice == GROUP_NOTICE_FAILED) {
-        trace_first(run, SCENARIO_NEVER_FAILED);
+    if (record->notice == GROUP_NOTICE_FAILOVER && record->move_kind != (int)GROUP_MOVE_MANUAL) {
+        record_first_occurrence_time(run, SCENARIO_NEVER_FAILOVER);
+    } else if (record->notice == GROUP_NOTICE_FAILOVER || record->notice == GROUP_NOTICE_FAILBACK) {
+        record_first_occurrence_time(run, SCENARIO_NEVER_FAILBACK);
+    } else if (record->notice == GROUP_NOTICE_FAILED) {
+        record_first_occurrence_time(run, SCENARIO_NEVER_FAILED);
     }
-    trace_point(run, RUN_NOTICE, news->node, true, news->text);
-    say_once(run, news);
-    entry.name = group_notice_name(news->notice);
-    trace_line(run, &entry, "%s", news->text);
+    record_fault_injection_point(run, RUN_NOTICE, record->node, true, record->text);
+    drop_repeated_timeline_reason(run, record);
+    entry.name = group_notice_name(record->notice);
+    trace_add_timeline_entry(run, &entry, "%s", record->text);
 }
 
-/* What came of a command that another node's Baton carried out. */
-static void news_answer(struct run *run, const struct group_record *news)
+/* Adds the result of an operator's command that another peer has executed. */
+static void trace_operator_command_reply(struct run *run, const struct group_record *record)
 {
-    bool refused = news->outcome == GROUP_FAIL;
+    bool refused = record->outcome == GROUP_FAIL;
     struct run_entry entry = {
         .kind = RUN_OPERATOR,
-        .node = news->node,
-        .baton = run->speaker,
+        .node = record->node,
+        .peer = run->reporter,
         .level = refused ? WORLD_WARNING : WORLD_INFO,
-        .outcome = (enum group_outcome)news->outcome};
+        .outcome = (enum group_outcome)record->outcome};
 
-    trace_line(run, &entry, "answer to the operator: %s%s", refused ? "refused: " : "", news->text);
+    trace_add_timeline_entry(
+        run, &entry, "answer to the operator: %s%s", refused ? "refused: " : "", record->text);
 }
 
-void controller_trace(
-    void *arg, const struct controller *controller, const struct group_record *news)
+void controller_trace_journal_record(
+    void *arg, const struct controller *controller, const struct group_record *record)
 {
     const struct run_instance *instance = arg;
     const struct group *g = controller_group(controller);
     struct run *run = instance->run;
-    char text[CONTROLLER_WORDS_MAX];
-    const char *words =
-        run->texts || news->kind == GROUP_REC_PROBE ? controller_words(g, news, text) : "";
+    char text[CONTROLLER_RECORD_TEXT_MAX];
+    const char *message = run->texts || record->kind == GROUP_REC_PROBE
+                              ? controller_format_journal_record(g, record, text)
+                              : "";
 
-    run->speaker = instance->node;
-    switch (news->kind) {
+    run->reporter = instance->node;
+    switch (record->kind) {
     case GROUP_REC_OBSERVED:
-        run->figures.probes++;
+        run->statistics.probes++;
         break;
     case GROUP_REC_PROBE:
-        news_status(run, news, words);
+        trace_probe_change(run, record, message);
         break;
     case GROUP_REC_STEP_RUNS:
     case GROUP_REC_STEP_END:
-        news_step(run, g, news, words);
+        add_step_to_timeline(run, g, record, message);
         break;
-    case GROUP_REC_GRANT: /* The grant of an adoption is no step: nothing is under way then. */
-        if (!run_among_peers(run) && g->move.kind != GROUP_MOVE_NONE) {
-            inject_step(run, group_step_name(GROUP_STEP_GRANT), news->node, true);
+    case GROUP_REC_GRANT: /* Taking over an already running service is not a failover step. */
+        if (!run_is_peer_mode(run) && g->move.kind != GROUP_MOVE_NONE) {
+            inject_schedule_actions_for_step(
+                run, group_step_name(GROUP_STEP_GRANT), record->node, true);
         }
         break;
     case GROUP_REC_TRANSITION:
-        news_transition(run, news, words);
+        add_state_change_to_timeline(run, record, message);
         break;
     case GROUP_REC_NOTICE:
-        news_notice(run, news);
+        add_notice_to_timeline(run, record);
         break;
     case GROUP_REC_ANSWER:
-        news_answer(run, news);
+        trace_operator_command_reply(run, record);
         break;
     default:
         break;
     }
-    run->speaker = GROUP_NOBODY;
-    if (run->setup.news != NULL) {
-        run->setup.news(run->setup.news_arg, controller, news);
+    run->reporter = GROUP_NOBODY;
+    if (run->setup.on_record != NULL) {
+        run->setup.on_record(run->setup.record_arg, controller, record);
     }
 }

@@ -1,14 +1,14 @@
-/* A hash of all that decides how a run goes on. Times are taken relative to now, epochs and
- * numbers are left out: what happened before is in it only as far as it still matters. */
+/* Hashes all state that determines the future of a run. Times are relative to now, and epochs and
+ * sequence numbers are omitted, so that runs with different histories can have the same hash. */
 #include "base/text.h"
 #include "internal.h"
 
 #include <string.h>
 
 #define AGE_STEP_MS 100
-#define AGE_MAX_MS  60000 /* what is older is old; a guard that waits longer has its timer */
+#define AGE_MAX_MS  60000 /* longer elapsed times hash alike; a longer wait has its own timer */
 
-static uint64_t mix_age(uint64_t hash, int64_t now_ms, int64_t then_ms)
+static uint64_t hash_elapsed_time(uint64_t hash, int64_t now_ms, int64_t then_ms)
 {
     int64_t age_ms = now_ms - then_ms;
 
@@ -16,18 +16,18 @@ static uint64_t mix_age(uint64_t hash, int64_t now_ms, int64_t then_ms)
     return hash_mix(hash, (uint64_t)(age_ms / AGE_STEP_MS));
 }
 
-/* How long until then, 0 where it is over. */
-static uint64_t mix_left(uint64_t hash, int64_t now_ms, int64_t until_ms)
+/* Hashes the time that remains until `until_ms`, or 0 if that time has passed. */
+static uint64_t hash_time_left(uint64_t hash, int64_t now_ms, int64_t until_ms)
 {
     return hash_mix(hash, until_ms > now_ms ? (uint64_t)(until_ms - now_ms) : 0);
 }
 
-static int least(int a, int b)
+static int min_int(int a, int b)
 {
     return a < b ? a : b;
 }
 
-static uint64_t mix_health(uint64_t hash, const struct group *g, int node, int64_t now_ms)
+static uint64_t hash_probe_states(uint64_t hash, const struct group *g, int node, int64_t now_ms)
 {
     int i;
 
@@ -37,23 +37,23 @@ static uint64_t mix_health(uint64_t hash, const struct group *g, int node, int64
         int enough = rules->rise > rules->fall ? rules->rise : rules->fall;
 
         hash = hash_mix(hash, (uint64_t)h->status << 4 | (uint64_t)h->last << 2 | h->resting);
-        hash = hash_mix(hash, (uint64_t)least(h->run, enough) << 1 | (h->seen_ms > 0));
-        hash = mix_age(hash, now_ms, h->since_ms);
+        hash = hash_mix(hash, (uint64_t)min_int(h->run, enough) << 1 | (h->seen_ms > 0));
+        hash = hash_elapsed_time(hash, now_ms, h->since_ms);
     }
     return hash;
 }
 
-static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t now_ms)
+static uint64_t hash_node(uint64_t hash, const struct group *g, int node, int64_t now_ms)
 {
     const struct group_node *n = &g->node[node];
     int i;
 
     hash =
         hash_mix(hash, (uint64_t)n->state << 8 | (uint64_t)n->verdict << 4 | (uint64_t)n->healthy);
-    hash = mix_age(hash, now_ms, n->state_since_ms);
-    hash = mix_age(hash, now_ms, n->health_since_ms);
+    hash = hash_elapsed_time(hash, now_ms, n->state_since_ms);
+    hash = hash_elapsed_time(hash, now_ms, n->health_since_ms);
     hash = hash_mix(hash, (uint64_t)n->running << 8 | (n->running_seen_ms > 0));
-    hash = hash_mix(hash, (uint64_t)least(n->status_run, g->rules.status_fall + 1));
+    hash = hash_mix(hash, (uint64_t)min_int(n->status_run, g->rules.status_fall + 1));
     hash = hash_mix(
         hash, (uint64_t)n->belief | (uint64_t)n->instance_reported << 2 |
                   (uint64_t)n->abandoned << 3 | (uint64_t)n->missed << 4 |
@@ -63,24 +63,24 @@ static uint64_t mix_node(uint64_t hash, const struct group *g, int node, int64_t
                   (uint64_t)n->stranger << 12 | (uint64_t)n->forgetful << 13 |
                   (uint64_t)(n->belief_scope == n->boot) << 14 | (uint64_t)n->stop_fails << 16 |
                   (uint64_t)n->start_timeouts << 32);
-    hash = n->failing_ms != 0 ? mix_age(hash, now_ms, n->failing_ms) : hash;
-    hash = n->stop_fails > 0 ? mix_age(hash, now_ms, n->stop_failed_ms) : hash;
+    hash = n->failing_ms != 0 ? hash_elapsed_time(hash, now_ms, n->failing_ms) : hash;
+    hash = n->stop_fails > 0 ? hash_elapsed_time(hash, now_ms, n->stop_failed_ms) : hash;
     for (i = 0; i < g->rules.n_resources; i++) {
         hash = hash_mix(hash, (uint64_t)n->resource[i].status.state);
     }
     hash = hash_mix(hash, (uint64_t)n->start_fails);
-    hash = mix_left(hash, now_ms, n->start_rest_ms);
-    hash = mix_age(hash, now_ms, n->evidence_ms);
+    hash = hash_time_left(hash, now_ms, n->start_backoff_ms);
+    hash = hash_elapsed_time(hash, now_ms, n->evidence_ms);
     for (i = 0; i < g->rules.n_remediations; i++) {
         hash = hash_mix(hash, (uint64_t)n->remediation_tries[i]);
         if (n->remediation_tries[i] > 0) {
-            hash = mix_age(hash, now_ms, n->remediation_first_ms[i]);
+            hash = hash_elapsed_time(hash, now_ms, n->remediation_first_ms[i]);
         }
     }
-    return mix_health(hash, g, node, now_ms);
+    return hash_probe_states(hash, g, node, now_ms);
 }
 
-static uint64_t mix_operation(uint64_t hash, const struct group_operation *op)
+static uint64_t hash_current_operation_step(uint64_t hash, const struct group_operation *op)
 {
     if (op->row == NULL) {
         return hash;
@@ -92,7 +92,8 @@ static uint64_t mix_operation(uint64_t hash, const struct group_operation *op)
                   (uint64_t)op->step.action << 16 | (uint64_t)op->step.attempt << 32);
 }
 
-static uint64_t mix_beliefs(uint64_t hash, const enum group_belief belief[GROUP_NODES_MAX])
+static uint64_t hash_believed_node_states(
+    uint64_t hash, const enum group_belief belief[GROUP_NODES_MAX])
 {
     uint64_t all = 0;
 
@@ -102,7 +103,7 @@ static uint64_t mix_beliefs(uint64_t hash, const enum group_belief belief[GROUP_
     return hash_mix(hash, all);
 }
 
-static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
+static uint64_t hash_group(uint64_t hash, const struct group *g, int64_t now_ms)
 {
     int i;
 
@@ -112,96 +113,97 @@ static uint64_t mix_group(uint64_t hash, const struct group *g, int64_t now_ms)
     hash = hash_mix(hash, (uint64_t)g->blocked_node + 1);
     hash = hash_mix(hash, (uint64_t)(g->seq - g->recorded_seq));
     hash = hash_mix(hash, (uint64_t)(g->forced + 1) << 32 | g->forced_failed);
-    hash = hash_mix(hash, g->forced_unasked);
-    hash = mix_left(hash, now_ms, g->recovery_ms);
+    hash = hash_mix(hash, g->forced_unprobed);
+    hash = hash_time_left(hash, now_ms, g->recovery_ms);
     hash = hash_mix(
         hash,
         (uint64_t)g->intent.kind << 16 | (uint64_t)g->intent.target << 1 | g->intent.by_operator);
-    hash = mix_left(hash, now_ms, g->rest_until_ms);
+    hash = hash_time_left(hash, now_ms, g->failback_after_ms);
     if (g->phase == GROUP_SETTLING) {
-        hash = mix_age(hash, now_ms, g->born_ms);
+        hash = hash_elapsed_time(hash, now_ms, g->born_ms);
     }
     for (i = 0; i < g->n_moves; i++) {
-        hash = mix_left(hash, now_ms, g->move_ms[i] + GROUP_DAY_MS);
+        hash = hash_time_left(hash, now_ms, g->move_ms[i] + GROUP_DAY_MS);
     }
     for (i = 0; i < g->n_nodes; i++) {
-        hash = mix_node(hash, g, i, now_ms);
+        hash = hash_node(hash, g, i, now_ms);
     }
-    return mix_operation(hash, &g->operation);
+    return hash_current_operation_step(hash, &g->operation);
 }
 
-/* Times are of the node's own clock. */
-static uint64_t mix_peers(uint64_t hash, const struct group *g, int64_t now_ms)
+/* Hashes a group's peer-mode state. `now_ms` is by the node's own clock. */
+static uint64_t hash_peer_mode_state(uint64_t hash, const struct group *g, int64_t now_ms)
 {
     const struct group_peers *p = g->peers;
     int i;
 
     hash = hash_mix(hash, (uint64_t)p->has_snapshot << 8 | (uint64_t)(p->owner + 2) << 1 | p->mine);
     hash = hash_mix(hash, (uint64_t)(p->epoch == p->lapse_epoch) << 1 | p->by_consent);
-    hash = mix_left(hash, now_ms, p->stop_at_ms);
-    hash = mix_left(hash, now_ms, p->consent_given_ms);
+    hash = hash_time_left(hash, now_ms, p->stop_at_ms);
+    hash = hash_time_left(hash, now_ms, p->consent_given_ms);
     if (p->owner == GROUP_NOBODY) {
-        hash = mix_age(hash, now_ms, p->free_since_ms);
+        hash = hash_elapsed_time(hash, now_ms, p->free_since_ms);
     }
     for (i = 0; i < g->n_nodes; i++) {
-        hash = hash_mix(hash, (uint64_t)g->node[i].alive << 1 | p->rests[i]);
-        hash = mix_left(hash, now_ms, p->declined_until_ms[i]);
+        hash = hash_mix(hash, (uint64_t)g->node[i].alive << 1 | p->unavailable[i]);
+        hash = hash_time_left(hash, now_ms, p->declined_until_ms[i]);
     }
     return hash;
 }
 
-/* What a daemon that starts now would know. */
-static uint64_t mix_memory(uint64_t hash, const struct group_memory *memory)
+/* Hashes the state that a restarted daemon would read from its journal. */
+static uint64_t hash_journal_state(uint64_t hash, const struct group_memory *memory)
 {
     hash = hash_mix(hash, (uint64_t)(memory->owner + 1) << 8 | memory->paused);
-    hash = mix_beliefs(hash, memory->belief);
+    hash = hash_believed_node_states(hash, memory->belief);
     return hash_mix(
         hash, (uint64_t)memory->open.kind << 16 | (uint64_t)(memory->open.target + 1) << 8 |
                   memory->open.by_operator);
 }
 
-static uint64_t mix_instance(uint64_t hash, const struct run *run, int index)
+static uint64_t hash_daemon_state(uint64_t hash, const struct run *run, int index)
 {
     const struct run_instance *instance = &run->instance[index];
-    int64_t now_ms = world_now_ms(sim_instance_world(run->sim, instance->place));
-    struct lease_names names = {sim_name_lease, sim_name_revision, run->sim};
+    int64_t now_ms = world_now_ms(sim_daemon_io_interface(run->sim, instance->place));
+    struct lease_names names = {sim_lease_to_hash_input, sim_etcd_revision_to_hash_input, run->sim};
 
     hash = hash_mix(hash, (uint64_t)(instance->controller != NULL) << 1 | instance->home_down);
-    hash = mix_memory(hash, &instance->memory);
-    if (run->site.edits > 0) { /* only then do the nodes differ in what is recorded */
+    hash = hash_journal_state(hash, &instance->memory);
+    if (run->site.edits > 0) { /* the journal's resource lists differ only after a config edit */
         hash =
             hash_mix(hash, (uint64_t)instance->site.edits << 16 | (uint64_t)instance->site.renames);
         hash = hash_mix(
             hash,
             instance->memory.start_record != NULL ? strlen(instance->memory.start_record) : 0);
     }
-    hash = instance->pool != NULL ? pool_digest(instance->pool, &names, hash) : hash;
+    hash = instance->pool != NULL ? controller_pool_hash_state(instance->pool, &names, hash) : hash;
     if (instance->controller != NULL) {
         const struct group *g = controller_group(instance->controller);
 
-        hash = mix_group(hash, g, now_ms);
+        hash = hash_group(hash, g, now_ms);
         if (g->peers != NULL) {
-            hash = mix_peers(hash, g, now_ms);
-            hash = lease_client_digest(controller_lease_client(instance->controller), &names, hash);
+            hash = hash_peer_mode_state(hash, g, now_ms);
+            hash = lease_client_hash_state(
+                controller_lease_client(instance->controller), &names, hash);
         }
     }
     return hash;
 }
 
-uint64_t run_digest(const struct run *run)
+uint64_t run_hash_state(const struct run *run)
 {
-    uint64_t hash = sim_digest(run->sim);
+    uint64_t hash = sim_hash_state(run->sim);
     int i;
 
     for (i = 0; i < run->n_instances; i++) {
-        hash = mix_instance(hash, run, i);
+        hash = hash_daemon_state(hash, run, i);
     }
     hash = hash_mix(hash, (uint64_t)run->next_at);
     hash = hash_mix(hash, (uint64_t)run->site.edits << 16 | (uint64_t)run->site.renames);
-    hash = run->second.run != NULL ? hash_mix(hash, run_digest(run->second.run)) : hash;
+    hash = run->second.run != NULL ? hash_mix(hash, run_hash_state(run->second.run)) : hash;
     for (i = 0; i < run->n_pending; i++) {
         hash = hash_mix(hash, (uint64_t)run->pending[i].event);
-        hash = mix_left(hash, run->sim->now_ms, run->pending[i].at_ms);
+        hash = hash_time_left(hash, run->sim->now_ms, run->pending[i].at_ms);
     }
     return hash;
 }

@@ -1,23 +1,22 @@
-/* The configuration is edited, and the daemons reload it.
+/* Simulates an edit of the configuration, and its reload by the daemons.
  *
- * An edit can change settings, and so whatever a policy derives from them. The other two edits work
- * for every policy: all resources but the addresses get other commands, or other names too. The
- * loader does that (check/simulation.c), as `edits` and `renames` of the site say. */
+ * An edit can change settings, and so whatever a policy derives from them. Two other edits work for
+ * every policy: all resources except addresses get new commands, or new names too. The policy
+ * loader (check/simulation.c) applies those, according to the site's `edits` and `renames`. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "internal.h"
 
 #include <string.h>
 
-/* A policy borrows the settings with which it was loaded, so each version lives as long as the run.
- */
+/* One version of the settings. Policies keep pointers into it, so it lives as long as the run. */
 struct run_settings {
     struct run_settings *previous;
     char strings[SCENARIO_SETTINGS_MAX];
     struct world_pair param[];
 };
 
-static char *cut_line(char **rest)
+static char *split_off_line(char **rest)
 {
     char *line = *rest;
 
@@ -31,43 +30,43 @@ static void change_settings(struct run *run, const char *lines)
     struct site *site = &run->site;
     size_t room = (size_t)site->n_params + strlen(lines) / 2;
     struct run_settings *settings =
-        memory_zeroed(1, sizeof *settings + room * sizeof settings->param[0]);
+        memory_calloc(1, sizeof *settings + room * sizeof settings->param[0]);
     char *rest = memcpy(settings->strings, lines, strlen(lines));
 
     for (int i = 0; i < site->n_params; i++) {
         settings->param[i] = site->param[i];
     }
     while (*rest != '\0') {
-        const char *name = cut_line(&rest);
+        const char *name = split_off_line(&rest);
         int at = names_find(NAMES_OF(site->param, site->n_params), name);
 
         settings->param[at >= 0 ? at : site->n_params++] =
-            (struct world_pair){name, cut_line(&rest)};
+            (struct world_pair){name, split_off_line(&rest)};
         site->param = settings->param;
     }
     settings->previous = run->settings;
     run->settings = settings;
 }
 
-void edit_configuration(struct run *run, const struct scenario_action *action)
+void edit_apply_to_config(struct run *run, const struct scenario_action *action)
 {
     struct run_entry entry = {
         .kind = RUN_OPERATOR, .node = GROUP_NOBODY, .level = WORLD_INFO, .outcome = GROUP_OK};
 
     if (action->settings[0] != '\0') {
         change_settings(run, action->settings);
-        trace_line(run, &entry, "operator: changes settings in the configuration");
+        trace_add_timeline_entry(run, &entry, "operator: changes settings in the configuration");
     }
     if (action->edit != SCENARIO_EDIT_NONE) {
         run->site.edits++;
         run->site.renames += action->edit == SCENARIO_EDIT_NAMES;
-        sim_edit_commands(run->sim);
-        trace_line(
+        sim_mark_config_edited(run->sim);
+        trace_add_timeline_entry(
             run, &entry, "operator: changes the %s of the resources", scenario_edit[action->edit]);
     }
 }
 
-void edit_read(const struct run *run, struct site *site)
+void edit_copy_settings_to_daemon(const struct run *run, struct site *site)
 {
     site->param = run->site.param;
     site->n_params = run->site.n_params;
@@ -75,23 +74,25 @@ void edit_read(const struct run *run, struct site *site)
     site->renames = run->site.renames;
 }
 
-void edit_declare(struct run *run, const struct policy_table *table)
+void edit_declare_resources(struct run *run, const struct policy_table *table)
 {
-    struct sim_resource resource[GROUP_RESOURCES_MAX] = {0};
+    struct sim_declaration declaration[GROUP_RESOURCES_MAX] = {0};
 
     for (int i = 0; i < table->rules.n_resources; i++) {
-        text_copy(resource[i].thing, sizeof resource[i].thing, table->resource[i].thing);
-        resource[i].port = table->resource[i].port;
-        resource[i].exclusive = table->rules.resource[i].exclusive;
+        text_copy(declaration[i].name, sizeof declaration[i].name, table->resource[i].sim_name);
+        declaration[i].port = table->resource[i].port;
+        declaration[i].exclusive = table->rules.resource[i].exclusive;
     }
-    sim_edit_resources(run->sim, resource, table->rules.n_resources);
+    sim_apply_edited_resource_list(run->sim, declaration, table->rules.n_resources);
 }
 
-static enum baton_err reload_instance(struct run_instance *instance, struct baton_error *error)
+static enum baton_err reload_simulated_daemon(
+    struct run_instance *instance, struct baton_error *error)
 {
     struct run *run = instance->run;
-    struct world *world = instance->pool != NULL ? pool_world(instance->pool)
-                                                 : sim_instance_world(run->sim, instance->place);
+    struct world *world = instance->pool != NULL
+                              ? controller_pool_io_interface(instance->pool)
+                              : sim_daemon_io_interface(run->sim, instance->place);
     struct run_entry entry = {
         .kind = RUN_DAEMON, .node = instance->node, .begins = true, .level = WORLD_INFO};
     struct site before = instance->site;
@@ -101,32 +102,33 @@ static enum baton_err reload_instance(struct run_instance *instance, struct bato
     enum baton_err err;
     int line;
 
-    edit_read(run, &instance->site);
+    edit_copy_settings_to_daemon(run, &instance->site);
     if ((err = instance_load_policy(instance, world, &policy, error)) != BATON_OK) {
         return err;
     }
-    instance_words(run, (int)(instance - run->instance), who, sizeof who);
-    line = trace_line(run, &entry, "%s reloads", who);
-    if (instance->controller == NULL) { /* the other controller has the group */
+    instance_format_daemon_name(run, (int)(instance - run->instance), who, sizeof who);
+    line = trace_add_timeline_entry(run, &entry, "%s reloads", who);
+    if (instance->controller == NULL) { /* the other controller of the pool has the group */
         policy_free(policy);
     } else if (controller_reload(instance->controller, policy, &refused) != BATON_OK) {
-        trace_more(run, line, GROUP_FAIL, "%s refuses the reload: %.600s", who, refused.text);
+        trace_update_timeline_entry(
+            run, line, GROUP_FAIL, "%s refuses the reload: %.600s", who, refused.text);
         policy_free(policy);
         instance->site = before;
     }
     return BATON_OK;
 }
 
-enum baton_err edit_reload(struct run *run, int only, struct baton_error *error)
+enum baton_err edit_reload_daemons(struct run *run, int only, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
     for (int i = 0; i < run->n_instances && err == BATON_OK; i++) {
         struct run_instance *instance = &run->instance[i];
 
-        if ((only == GROUP_NOBODY || only == i) && instance_runs(instance) &&
-            !sim_hangs(run->sim, instance->place)) {
-            err = reload_instance(instance, error);
+        if ((only == GROUP_NOBODY || only == i) && instance_is_running(instance) &&
+            !sim_is_daemon_hung(run->sim, instance->place)) {
+            err = reload_simulated_daemon(instance, error);
         }
     }
     return err;
@@ -142,10 +144,10 @@ void edit_free(struct run *run)
     }
 }
 
-bool run_has_start_record(const struct run *run)
+bool run_all_journals_list_resources(const struct run *run)
 {
-    for (int i = 0; i < run_instances(run); i++) {
-        if (run->instance[run->monitor + i].memory.start_record == NULL) {
+    for (int i = 0; i < run_count_daemons(run); i++) {
+        if (run->instance[run->current + i].memory.start_record == NULL) {
             return false;
         }
     }

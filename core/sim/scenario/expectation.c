@@ -1,86 +1,68 @@
-/* What a scenario expects, watched while the run goes on: nothing is kept of the past but
- * what each expectation needs. What is so at a moment is so until the next one; what lasted
- * no time was not. */
+/* Checks a scenario's expectations during the run, keeping only the history that each one needs. A
+ * snapshot is valid until the next one; a state that lasted no time is ignored. */
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-void expectation_init(struct run *run)
-{
-    int i;
-
-    for (i = 0; i < run->scenario->n_expects; i++) {
-        run->watch[i].gap_ms = run->watch[i].at_ms = -1;
-    }
-}
-
-static bool is_so(const struct scenario_expect *expect, const struct moment *moment)
+static bool snapshot_matches_expectation(
+    const struct scenario_expect *expect, const struct snapshot *snapshot)
 {
     switch (expect->kind) {
     case SCENARIO_EXPECT_STATE:
-        return moment->state[expect->node] == expect->state;
+        return snapshot->state[expect->node] == expect->state;
     case SCENARIO_EXPECT_OWNER:
-        return moment->owner == expect->node;
+        return snapshot->owner == expect->node;
     case SCENARIO_EXPECT_SERVES:
-        return moment->serves == (expect->node == GROUP_NOBODY ? 0 : 1u << expect->node);
+        return snapshot->serves == (expect->node == GROUP_NOBODY ? 0 : 1u << expect->node);
     case SCENARIO_EXPECT_BLOCKED:
-        return expect->blocked == SCENARIO_BLOCKED_ANY ? moment->blocked != GROUP_BLOCKED_NONE
-                                                       : (int)moment->blocked == expect->blocked;
+        return expect->blocked == SCENARIO_BLOCKED_ANY ? snapshot->blocked != GROUP_BLOCKED_NONE
+                                                       : (int)snapshot->blocked == expect->blocked;
     default:
         return true;
     }
 }
 
-static void bounds(
-    const struct run *run, const struct scenario_expect *expect, int64_t *from_ms, int64_t *to_ms)
-{
-    int64_t end_ms = run->scenario->end_ms;
-
-    *to_ms = expect->to_ms >= 0 ? expect->to_ms : end_ms;
-    *from_ms = expect->from_ms >= 0 ? expect->from_ms : end_ms;
-}
-
-struct stretch {
+struct interval {
     int64_t from_ms, to_ms;
-    bool last; /* its end counts too */
+    bool last; /* the time interval includes its end, `to_ms` */
 };
 
-static bool overlaps(const struct stretch *s, int64_t from_ms, int64_t to_ms)
+static bool overlaps_time_range(const struct interval *s, int64_t from_ms, int64_t to_ms)
 {
     bool reaches = from_ms < s->to_ms || (s->last && from_ms == s->to_ms);
 
     return reaches && (from_ms == to_ms ? s->from_ms <= to_ms : s->from_ms < to_ms);
 }
 
-static void watch_span(struct run *run, int i, const struct stretch *s)
+static void check_state_expectation(struct run *run, int i, const struct interval *s)
 {
     const struct scenario_expect *expect = &run->scenario->expect[i];
     struct watch *watch = &run->watch[i];
-    bool so = is_so(expect, &run->moment);
-    int64_t from_ms, to_ms;
+    bool satisfied = snapshot_matches_expectation(expect, &run->snapshot);
+    int64_t from_ms = expect->from_ms >= 0 ? expect->from_ms : run->scenario->end_ms;
+    int64_t to_ms = expect->to_ms >= 0 ? expect->to_ms : run->scenario->end_ms;
 
     if (expect->by_ms >= 0) {
-        if (overlaps(s, expect->from_ms, expect->by_ms) && !watch->met) {
-            watch->met = so;
-            watch->was = run->moment;
-            watch->at_ms = !so                            ? expect->by_ms
+        if (overlaps_time_range(s, expect->from_ms, expect->by_ms) && !watch->met) {
+            watch->met = satisfied;
+            watch->was = run->snapshot;
+            watch->at_ms = !satisfied                     ? expect->by_ms
                            : s->from_ms > expect->from_ms ? s->from_ms
                                                           : expect->from_ms;
         }
         return;
     }
-    bounds(run, expect, &from_ms, &to_ms);
-    if (!so && !watch->broken && overlaps(s, from_ms, to_ms)) {
+    if (!satisfied && !watch->broken && overlaps_time_range(s, from_ms, to_ms)) {
         watch->broken = true;
         watch->at_ms = s->from_ms > from_ms ? s->from_ms : from_ms;
-        watch->was = run->moment;
+        watch->was = run->snapshot;
     }
 }
 
-/* The longest time without service. Before the client was served once nobody expects it,
- * unless the expectation says from when on. */
-static void watch_outage(struct run *run, int i, const struct stretch *s)
+/* Tracks the longest outage. The time before the client is first served counts only if the
+ * expectation has a `from` time. */
+static void track_longest_outage(struct run *run, int i, const struct interval *s)
 {
     const struct scenario_expect *expect = &run->scenario->expect[i];
     struct watch *watch = &run->watch[i];
@@ -90,7 +72,7 @@ static void watch_outage(struct run *run, int i, const struct stretch *s)
     if (from_ms >= to_ms) {
         return;
     }
-    if (run->moment.client || (!run->served_once && expect->from_ms < 0)) {
+    if (run->snapshot.client || (!run->served_once && expect->from_ms < 0)) {
         watch->gap_ms = -1;
         return;
     }
@@ -101,9 +83,9 @@ static void watch_outage(struct run *run, int i, const struct stretch *s)
     }
 }
 
-void expectation_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last)
+void expectation_check_interval(struct run *run, int64_t from_ms, int64_t to_ms, bool last)
 {
-    struct stretch s = {from_ms, to_ms, last};
+    struct interval s = {from_ms, to_ms, last};
     int i;
 
     if (from_ms == to_ms && !last) {
@@ -115,27 +97,23 @@ void expectation_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last
         case SCENARIO_EXPECT_OWNER:
         case SCENARIO_EXPECT_SERVES:
         case SCENARIO_EXPECT_BLOCKED:
-            watch_span(run, i, &s);
+            check_state_expectation(run, i, &s);
             break;
         case SCENARIO_EXPECT_OUTAGE:
-            watch_outage(run, i, &s);
+            track_longest_outage(run, i, &s);
             break;
-        case SCENARIO_EXPECT_MOVES:
-        case SCENARIO_EXPECT_NEVER:
-        case SCENARIO_EXPECT_SAID:
-        case SCENARIO_EXPECT_NOT_SAID:
-        case SCENARIO_EXPECT_ROW:
-            break; /* counted where it happens */
+        default:
+            break; /* the other expectations are checked when their event occurs */
         }
     }
 }
 
-/* Whole lines of `wanted` that were said already are left out; each next one is looked for behind
- * the one before. True: all of them are there. */
-static bool says(struct watch *watch, const char *wanted, const char *text)
+/* Searches `text` for the lines of `wanted` that have not matched yet, in order. Returns true once
+ * all lines have matched. */
+static bool match_texts_in_order(struct watch *watch, const char *wanted, const char *text)
 {
-    while (wanted[watch->said] != '\0') {
-        const char *one = wanted + watch->said;
+    while (wanted[watch->matched] != '\0') {
+        const char *one = wanted + watch->matched;
         size_t len = strcspn(one, "\n");
         const char *found = memmem(text, strlen(text), one, len);
 
@@ -143,35 +121,36 @@ static bool says(struct watch *watch, const char *wanted, const char *text)
             return false;
         }
         text = found + len;
-        watch->said += len + (one[len] == '\n');
+        watch->matched += len + (one[len] == '\n');
     }
     return true;
 }
 
-static bool is_in_span(const struct scenario_expect *expect, int64_t now_ms)
+static bool is_in_time_range(const struct scenario_expect *expect, int64_t now_ms)
 {
     return now_ms >= expect->from_ms && (expect->to_ms < 0 || now_ms <= expect->to_ms) &&
            (expect->by_ms < 0 || now_ms <= expect->by_ms);
 }
 
-void expectation_rows(struct run *run)
+void expectation_match_current_decision(struct run *run)
 {
     for (int i = 0; i < run->scenario->n_expects; i++) {
         const struct scenario_expect *expect = &run->scenario->expect[i];
 
-        if (expect->kind != SCENARIO_EXPECT_ROW || !is_in_span(expect, run->sim->now_ms)) {
+        if (expect->kind != SCENARIO_EXPECT_ROW || !is_in_time_range(expect, run->sim->now_ms)) {
             continue;
         }
         for (int j = 0; j < run->n_instances && !run->watch[i].met; j++) {
             const struct controller *controller = run->instance[j].controller;
 
-            run->watch[i].met = controller != NULL &&
-                                group_decision(controller_group(controller))->id == expect->row;
+            run->watch[i].met =
+                controller != NULL &&
+                group_current_decision(controller_group(controller))->id == expect->row;
         }
     }
 }
 
-void expectation_said(struct run *run, const char *text)
+void expectation_check_logged_text(struct run *run, const char *text)
 {
     int64_t now_ms = run->sim->now_ms;
     int i;
@@ -180,18 +159,19 @@ void expectation_said(struct run *run, const char *text)
         const struct scenario_expect *expect = &run->scenario->expect[i];
         struct watch *watch = &run->watch[i];
 
-        if ((expect->kind != SCENARIO_EXPECT_SAID && expect->kind != SCENARIO_EXPECT_NOT_SAID) ||
-            watch->met || !is_in_span(expect, now_ms)) {
+        if ((expect->kind != SCENARIO_EXPECT_LOGGED &&
+             expect->kind != SCENARIO_EXPECT_NOT_LOGGED) ||
+            watch->met || !is_in_time_range(expect, now_ms)) {
             continue;
         }
-        if (says(watch, expect->text, text)) {
+        if (match_texts_in_order(watch, expect->text, text)) {
             watch->met = true;
             watch->at_ms = now_ms;
         }
     }
 }
 
-void expectation_moved(struct run *run)
+void expectation_count_owner_change(struct run *run)
 {
     int i;
 
@@ -205,11 +185,10 @@ void expectation_moved(struct run *run)
 
 /* ---- Livelock -------------------------------------------------------------------------------- */
 
-/* Does the policy come to rest? One that goes on acting although the scenario lets nothing happen
- * would do so for ever. */
+/* Detects a policy that never settles: it keeps acting although the scenario injects nothing. */
 
-/* Counted anew after each action of the scenario, and after so long. A remediation that does not
- * help is tried once a minute: no policy that means well comes near. */
+/* The count of automatic restarts is reset after each scenario action, and after LIVELOCK_MS. A
+ * failing restart is retried once a minute, so a sane policy stays far below the limit. */
 #define LIVELOCK_MS           600000
 #define LIVELOCK_REMEDIATIONS 100
 
@@ -219,22 +198,24 @@ void livelock_reset(struct run *run)
     run->livelock.remediations = 0;
 }
 
-void livelock_remediation(struct run *run, const struct group *group, const struct group_move *plan)
+void livelock_count_remediation(struct run *run, const struct group *group)
 {
+    const struct group_move *move = &group->move;
     struct livelock *livelock = &run->livelock;
     char time[SCENARIO_TIME_MAX];
 
     if (run->sim->now_ms - livelock->from_ms >= LIVELOCK_MS) {
         livelock_reset(run);
     }
-    if (++livelock->remediations >= LIVELOCK_REMEDIATIONS && livelock->at_ms < 0) { /* told once */
+    if (++livelock->remediations >= LIVELOCK_REMEDIATIONS && livelock->at_ms < 0) {
         livelock->at_ms = run->sim->now_ms;
         snprintf(
             livelock->text, sizeof livelock->text,
-            "it tried %d remediations in %s without a new fault, the last time to %.64s on %.64s "
-            "because %.300s",
-            livelock->remediations, scenario_time(run->sim->now_ms - livelock->from_ms, time),
-            group->rules.remediation[plan->remediation].action.name,
-            run_node_name(run, plan->target), plan->why);
+            "the policy ran %d remediations in %s without a new fault; the last was %.64s on "
+            "%.64s, because %.300s",
+            livelock->remediations,
+            scenario_format_seconds_with_unit(run->sim->now_ms - livelock->from_ms, time),
+            group->rules.remediation[move->remediation].action.name,
+            run_node_name(run, move->target), move->why);
     }
 }

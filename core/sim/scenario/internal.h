@@ -1,23 +1,22 @@
-/* What the files of core/sim/scenario know of one another; nobody else includes it.
+/* Private declarations of core/sim/scenario.
  *
- *   read.c              a scenario's file is read, with the words of language.lua
- *   run.c               life of a run: the world, the Batons, the scenario's clock
- *   instance.c          the Batons: started, killed, down with their machine
+ *   read.c              reads a scenario file, using the functions of language.lua
+ *   run.c               creates a run, and advances the world and the scenario in time
+ *   instance.c          starts and kills the simulated daemons
  *   sim_pool.c          two controllers that share the group
- *   build.c             the world of a run
- *   inject.c            actions done: faults, kills, commands; steps that are waited for
- *   edit.c              an edited configuration, and its reload
+ *   build.c             builds the world of a run
+ *   inject.c            executes actions: faults, kills, commands
+ *   edit.c              edits and reloads the configuration
  *   second_group.c      a second group on the same nodes
- *   trace.c             what the world says: points, counts, lines of the timeline
- *   controller_trace.c  the same of what the controller says
- *   timeline.c          entries, spans and the pool of their texts
- *   request_trace.c     requests in the timeline
- *   command_text.c      a request as it would be typed
- *   expectation.c       what a scenario expects, watched while the run goes on
- *   stall.c             why nothing moves while nobody serves
- *   verdict.c           what was expected, said in words when it is over
- *   digest.c            a hash of all that decides how it goes on
- */
+ *   trace.c             turns the world's events into decision points, counters and entries
+ *   controller_trace.c  does the same for the controller's records
+ *   timeline.c          stores entries, spans and their strings
+ *   request_trace.c     adds requests to the timeline
+ *   command_text.c      formats a request as a command line
+ *   expectation.c       checks the expectations during the run
+ *   stall.c             explains why no failover happens during an outage
+ *   verdict.c           formats the result of each expectation
+ *   digest.c            hashes the state of a run */
 #ifndef BATON_SIM_SCENARIO_INTERNAL_H
 #define BATON_SIM_SCENARIO_INTERNAL_H
 
@@ -26,44 +25,43 @@
 #include "engine/world_proxy.h"
 #include "sim/scenario/run.h"
 
-#define RUN_PENDING_MAX    64  /* actions that wait for their time: after a step, restarts */
-#define RUN_ASKED_MAX      64  /* requests under way that the timeline tells of */
-#define RUN_ANSWERS_MAX    128 /* questions whose last answer is remembered */
-#define STALL_REPORTED_MAX 32  /* reasons why nothing moves, for one outage */
-#define RUN_STRIP_MAX      480 /* bytes of a command in the timeline */
+#define RUN_PENDING_MAX      64  /* most delayed scenario actions and daemon restarts */
+#define RUN_REQUESTS_MAX     64  /* unfinished requests that the timeline tracks */
+#define RUN_QUERIES_MAX      128 /* read-only commands whose last result is cached */
+#define STALL_REPORTED_MAX   32  /* distinct reasons for not failing over shown per outage */
+#define RUN_COMMAND_TEXT_MAX 480 /* bytes of a command in the timeline */
 
-/* ---- What is seen of the group and the world at one moment -------------------------------- */
+/* ---- Snapshot of the group and the world --------------------------------------------------- */
 
-struct moment {
+struct snapshot {
     int n_nodes;
-    unsigned up; /* set of instances whose Baton runs; while it is down no node is in any state,
-                    among peers its own */
+    /* bit mask of the running daemons; the nodes of a daemon that is down have an unknown state */
+    unsigned up;
     enum fsm_state state[GROUP_NODES_MAX];
     enum group_answer healthy[GROUP_NODES_MAX];
-    int owner; /* by the controller, among peers by the lease store */
+    int owner; /* active node, according to the controller or, in peer mode, etcd */
     int64_t epoch;
-    enum group_blocked blocked; /* among peers the owner's, or of the first Baton that has one */
-    int hold_instance;
-    unsigned serves; /* set of nodes, in truth */
+    enum group_blocked blocked; /* why failover is blocked, per the owner or the first peer */
+    int blocked_instance;
+    unsigned serves; /* bit mask of the nodes that really serve */
     bool client;
 };
 
-struct watch { /* of one expectation */
+struct watch { /* progress of one scenario expectation */
     bool broken, met;
-    int64_t at_ms;        /* when it was broken first, or met; MOVES: the last */
-    struct moment was;    /* then */
-    int64_t gap_ms;       /* OUTAGE: the one under way began then; -1: none */
-    int64_t longest_ms;   /* OUTAGE: the longest one */
-    int64_t longest_from; /* OUTAGE: when the longest one began */
+    int64_t at_ms;        /* when the expectation was first broken or met, or the last move */
+    struct snapshot was;  /* the group's state at `at_ms` */
+    int64_t gap_ms;       /* expect.outage: start of the current outage; -1: none */
+    int64_t longest_ms;   /* expect.outage: duration of the longest outage */
+    int64_t longest_from; /* expect.outage: start of the longest outage */
     int moves;
-    size_t said; /* SAID: so much of its text, whole lines of it */
+    size_t matched; /* expect.logged: bytes of the expected text matched so far, in whole lines */
 };
 
 /* ---- Timeline -------------------------------------------------------------------------------- */
 
-struct timeline_chunk {
-    struct timeline_chunk *next;
-    size_t used, size;
+struct timeline_string {
+    struct timeline_string *next;
     char text[];
 };
 
@@ -73,85 +71,85 @@ struct timeline {
     int n_entries, size_entries;
     struct run_span *span;
     int n_spans, size_spans;
-    int open_span[GROUP_NODES_MAX]; /* the one that still goes on; -1: none */
-    struct timeline_chunk *chunk;   /* the newest */
+    int open_span[GROUP_NODES_MAX];  /* each node's current state interval in `span`; -1: none */
+    struct timeline_string *strings; /* the strings of all entries, as a list */
 };
 
 void timeline_init(struct timeline *timeline, bool keep);
 void timeline_free(struct timeline *timeline);
-/* A line; `text` is copied. Returns its index, -1 where none is kept. */
+/* Appends a timeline entry, copying its strings. Returns its index; -1 if no timeline is kept. */
 int timeline_add(struct timeline *timeline, const struct run_entry *entry);
-/* Another text for a line that is there already. */
-void timeline_retell(struct timeline *timeline, int entry, const char *text);
-void timeline_span(
-    struct timeline *timeline, int64_t now_ms, const struct moment *moment, bool last);
+/* Replaces the text of an existing timeline entry. */
+void timeline_set_text(struct timeline *timeline, int entry, const char *text);
+void timeline_update_node_state_spans(
+    struct timeline *timeline, int64_t now_ms, const struct snapshot *snapshot, bool last);
 
 /* ---- A run ----------------------------------------------------------------------------------- */
 
-struct run_pending { /* an action whose time is known now */
+struct run_pending { /* a delayed scenario action or daemon restart */
     int64_t at_ms;
-    int event; /* of the scenario; -1 - i: the Baton of instance i starts again */
+    int event; /* index of the scenario's event; -1 - i: restart daemon i */
 };
 
-struct run_asked { /* a request under way: where its end belongs */
+struct run_request { /* an unfinished request, and its timeline entry */
     uint64_t request;
-    int instance;       /* whose it is */
-    enum run_kind kind; /* COMMAND, QUESTION, HOOK */
-    int entry;          /* -1: none */
+    int instance;       /* the daemon that sent the request */
+    enum run_kind kind; /* RUN_COMMAND, RUN_QUERY or RUN_HOOK */
+    int entry;          /* index in the timeline; -1: none */
     int node;
-    bool claims;                    /* COMMAND: it says that it changes something */
-    uint64_t question;              /* QUESTION: hash of who is asked what */
-    char effect[SIM_NAME_MAX + 32]; /* or what it asks */
-    char *text;                     /* its line, owned */
-    char *items;                    /* a status check: what it asks for, owned; else NULL */
+    bool has_effect;                /* the command names the change that it makes */
+    uint64_t query;                 /* for a read-only command: hash of it and its node */
+    char effect[SIM_NAME_MAX + 32]; /* name of the change ("address.add") or of the query */
+    char *text;                     /* text of the timeline entry; owned */
+    char *items;                    /* resources of a status check, or NULL; owned */
 };
 
-struct run_answer {
-    uint64_t question;
+struct run_query_result {
+    uint64_t query;
     enum world_outcome outcome;
     int code;
-    uint64_t out; /* a status check: the hash of its output */
+    uint64_t out; /* hash of the output of a status check */
 };
 
-struct run_asking {
-    int n_asked;
-    struct run_asked asked[RUN_ASKED_MAX];
+struct run_requests {
+    int n_active;
+    struct run_request active[RUN_REQUESTS_MAX];
     int n_answers, next_answer;
-    struct run_answer answer[RUN_ANSWERS_MAX];
+    struct run_query_result answer[RUN_QUERIES_MAX];
 };
 
-struct run_point { /* the last one; in words when they are asked for */
+struct run_point { /* the last point at which a fault could be injected; formatted on demand */
     enum run_kind kind;
     int node;
     bool begins;
     char copy[GROUP_NAME_MAX * 2];
-    char words[GROUP_NAME_MAX * 4];
+    char text[GROUP_NAME_MAX * 4];
 };
 
-struct livelock {    /* what the policy does without a new fault */
-    int64_t from_ms; /* counted since then */
+struct livelock {    /* counts automatic restarts since the scenario's last action */
+    int64_t from_ms; /* when the counting of automatic restarts began */
     int remediations;
-    int64_t at_ms; /* it was too much then; -1: never */
+    int64_t at_ms; /* when the limit of automatic restarts was reached; -1: never */
     char text[GROUP_TEXT_MAX];
 };
 
-struct stall { /* nobody serves, and nothing is done about it */
+struct stall { /* an outage during which no failover is in progress */
     int64_t since_ms;
     int n_reported;
-    uint64_t reported[STALL_REPORTED_MAX]; /* hashes of the reasons that stand in the timeline */
+    uint64_t reported[STALL_REPORTED_MAX]; /* hashes of the shown reasons for not failing over */
 };
 
-struct run_instance {         /* of a Baton: a controller, or among peers the one on a node */
-    struct world_proxy front; /* first; behind `pool` */
+struct run_instance {         /* a simulated daemon: a controller or a peer */
+    struct world_proxy front; /* I/O interface of the controller pool; must be the first member */
     struct run *run;
-    int place;                     /* of its world */
-    int node;                      /* among peers; else GROUP_NOBODY */
-    struct site site;              /* as it sees it */
-    struct controller *controller; /* NULL: the daemon is down, or the group is not with it */
-    struct pool *pool;             /* of a daemon that shares the group, while it runs */
-    bool dies;                     /* it is being killed: nothing sets out any more */
-    struct group_memory memory;    /* what its journal knows */
-    bool home_down;                /* it is down because its machine is */
+    int place;                     /* the daemon's host in the simulated network */
+    int node;                      /* the peer's node; GROUP_NOBODY for a controller */
+    struct site site;              /* this daemon's view of the configuration */
+    struct controller *controller; /* NULL if the daemon is down or does not have the group */
+    struct pool *pool;             /* controller pool membership; NULL if none or down */
+    bool being_killed;             /* the daemon is being killed, and may send no request */
+    struct group_memory memory;    /* the state stored in the daemon's journal */
+    bool home_down;                /* the daemon is down because its machine is off */
 };
 
 struct run {
@@ -159,176 +157,183 @@ struct run {
     const struct scenario *scenario;
     struct site site;
     struct world_pair *param;
-    struct run_settings *settings; /* of the last edit; NULL: there was none */
+    struct run_settings *settings; /* settings after the last config edit; NULL: no edit yet */
     struct {
-        struct run *run;  /* NULL: there is no second group */
-        int64_t ahead_ms; /* of its clock */
-        int copied;       /* entries of its timeline */
+        struct run *run;  /* simulation of the second group; NULL if there is none */
+        int64_t ahead_ms; /* the second group's clock minus this run's clock */
+        int copied;       /* number of the second group's timeline entries processed */
     } second;
     struct sim *sim;
     int n_instances;
     struct run_instance *instance; /* [n_instances] */
-    int monitor;                   /* not among peers: the instance that took the group last */
-    int speaker;                   /* node whose Baton says what is told now; or GROUP_NOBODY */
-    bool staged;                   /* it is said what goes where the baton goes */
-    bool texts;                    /* lines are made, if only to look for words in them */
-    int next_at, n_at;             /* of the `at`s, in order of time */
+    int current;             /* index of the controller that acquired the group last; peers: 0 */
+    int reporter;            /* node of the peer being traced, or GROUP_NOBODY */
+    bool resources_declared; /* the policy's resources were declared to the simulator */
+    bool texts;              /* timeline texts are needed, if only for expect.logged */
+    int next_at, n_at;       /* next index and number of timed events in `order` */
     int *order;
-    int n_steps; /* events that wait for a step */
-    int *seen;   /* how often the step of each event came; as long as the scenario's events */
+    int n_steps; /* number of scenario events that wait for a failover step */
+    int *seen;   /* for each scenario event, how often its failover step has occurred */
     int n_pending;
     struct run_pending pending[RUN_PENDING_MAX];
-    struct run_asking *asking; /* NULL where no lines are made */
+    struct run_requests *tracked; /* requests shown in the timeline; NULL unless `texts` is set */
     struct timeline timeline;
-    struct moment moment; /* as of the last event */
-    int64_t moment_ms;    /* it is so since then */
-    bool served_stale;    /* who serves is to be asked anew */
-    bool served_once;     /* the client was, at some time */
+    struct snapshot snapshot; /* the group's state after the last simulator event */
+    int64_t snapshot_ms;      /* when `snapshot` last changed */
+    bool serves_stale;        /* the set of serving nodes must be recomputed */
+    bool served_once;         /* the client has been served at least once */
     int64_t outage_from_ms;
-    int64_t first_ms[SCENARIO_NEVERS]; /* when it happened first; -1: never */
-    int last_owner;                    /* by the last grant */
+    int64_t first_ms[SCENARIO_NEVERS]; /* when each expect.never event first occurred; -1: never */
+    int last_owner;                    /* the node that was last granted ownership */
     struct watch *watch;               /* [scenario->n_expects] */
-    struct run_verdict *verdict;       /* made at the end */
+    struct run_verdict *verdict;       /* results of the expectations, filled in at the end */
     int n_verdicts;
-    int64_t effect_ms; /* something was changed then, and has its line */
-    int state_line;    /* the last line of a node's state, -1: none, and the reason in it */
+    int64_t effect_ms; /* time of the timeline's last fault or state-changing command */
+    int state_line; /* timeline index of the last state change, or -1; `state_why` is its reason */
     char state_why[GROUP_TEXT_MAX];
-    int64_t frozen_ms, broken_ms; /* -1: never */
-    int64_t fallen_ms;            /* the store's epoch fell; likewise */
+    int64_t frozen_ms, broken_ms; /* when an invariant first broke; first policy error; -1: never */
+    int64_t epoch_fell_ms;        /* when the epoch in etcd first decreased; -1: never */
     char frozen[GROUP_TEXT_MAX], broken[GROUP_TEXT_MAX];
     int64_t points;
     struct run_point *point;
     struct livelock livelock;
     struct stall stall;
-    struct run_figures figures;
-    struct baton_error failed; /* what went wrong where nothing can be returned */
+    struct run_statistics statistics;
+    struct baton_error failed; /* error from a callback that can't return one */
 };
 
-static inline bool run_among_peers(const struct run *run)
+static inline bool run_is_peer_mode(const struct run *run)
 {
     return run->setup.peers != NULL;
 }
 
-static inline bool instance_runs(const struct run_instance *instance)
+static inline bool instance_is_running(const struct run_instance *instance)
 {
     return instance->controller != NULL || instance->pool != NULL;
 }
 
 /* edit.c */
-void edit_configuration(struct run *run, const struct scenario_action *action);
-/* A daemon reads the configuration as it is now. */
-void edit_read(const struct run *run, struct site *site);
-/* `only`: an instance, or GROUP_NOBODY for all. A reload that is refused is BATON_OK. */
-enum baton_err edit_reload(struct run *run, int only, struct baton_error *error);
-/* Tells the world which resources a policy with edited settings has. */
-void edit_declare(struct run *run, const struct policy_table *table);
+void edit_apply_to_config(struct run *run, const struct scenario_action *action);
+/* Copies the current, possibly edited, configuration into a daemon's `site`. */
+void edit_copy_settings_to_daemon(const struct run *run, struct site *site);
+/* Reloads the daemon `only`, or all for GROUP_NOBODY. A refused reload returns BATON_OK. */
+enum baton_err edit_reload_daemons(struct run *run, int only, struct baton_error *error);
+/* Declares to the simulator the resources of a policy that was loaded with edited settings. */
+void edit_declare_resources(struct run *run, const struct policy_table *table);
 void edit_free(struct run *run);
 
 /* second_group.c */
-/* The first action for it starts the group, on the node that the action names. */
-enum baton_err second_group_do(
+/* Runs a scenario action in the second simulated group, which its first action creates. */
+enum baton_err second_group_run_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error);
-/* After each action of the first group, and with NULL after each of its events. */
-enum baton_err second_group_follow(
+/* Copies shared machine state to the second group after each action, and (NULL) each event. */
+enum baton_err second_group_sync(
     struct run *run, const struct scenario_action *action, struct baton_error *error);
-int64_t second_group_due_ms(const struct run *run);
-/* Takes its next events, which are not due later than those of the first group. */
+int64_t second_group_next_event_ms(const struct run *run);
+/* Runs the second group's next events, which must not be due after those of the first group. */
 enum baton_err second_group_step(struct run *run, struct baton_error *error);
 
 /* sim_pool.c */
-void sim_pool_start(struct run_instance *instance);
-void sim_pool_kill(struct run_instance *instance); /* after sim_kill; frees its controller, too */
+void sim_controller_pool_join(struct run_instance *instance);
+/* Frees the controller. Call after sim_kill_daemon. */
+void sim_controller_pool_kill_daemon(struct run_instance *instance);
 
 /* instance.c */
 enum baton_err instance_load_policy(
     struct run_instance *instance, struct world *world, struct policy **policy,
     struct baton_error *error);
-/* Its policy is loaded, and its controller made. */
-enum baton_err instance_watch(
+/* Loads a daemon's policy and creates its controller. */
+enum baton_err instance_create_controller(
     struct run_instance *instance, struct world *world, const struct group_memory *memory,
     struct baton_error *error);
 void instance_init(struct run *run);
 void instance_fini(struct run *run);
-enum baton_err instance_start(struct run *run, int instance, struct baton_error *error);
-void instance_kill(struct run *run, int instance, bool keep_records);
-/* The one that an action or a command is for: of that node, or, where it names none, the first
- * whose Baton runs and answers; the first one where there is none. Of two controllers: that one, or
- * the one that took the group last. */
-int instance_find(const struct run *run, int node);
-/* Of a place of the world; told of what no Baton does: -1. */
-int instance_at(const struct run *run, int place);
-/* Its machine is off. */
-bool instance_is_off(const struct run *run, int instance);
-/* A machine went off, or is on again. */
-enum baton_err instance_follow_machines(struct run *run, struct baton_error *error);
-/* "the daemon", or "the Baton of server01". Returns `text`. */
-const char *instance_words(const struct run *run, int instance, char *text, size_t size);
+enum baton_err instance_start_daemon(struct run *run, int instance, struct baton_error *error);
+void instance_kill_daemon(struct run *run, int instance, bool keep_records);
+/* Returns the daemon that an action addresses: the one with the index `node`. For GROUP_NOBODY,
+ * returns the first responsive peer (0 if there is none), or the controller that acquired the group
+ * last. */
+int instance_select_target_daemon(const struct run *run, int node);
+/* Returns the index of the daemon on a host of the simulated network; -1 if there is none. */
+int instance_find_daemon_on_host(const struct run *run, int place);
+/* Returns true if the machine on which a daemon runs is off. */
+bool instance_is_powered_off(const struct run *run, int instance);
+/* Kills the daemons whose machine went off, and starts those whose machine has booted. */
+enum baton_err instance_sync_daemons_with_power(struct run *run, struct baton_error *error);
+/* Writes "the daemon" or "batond on server01" into `text`, and returns `text`. */
+const char *instance_format_daemon_name(
+    const struct run *run, int instance, char *text, size_t size);
 
 /* run.c */
 const char *run_node_name(const struct run *run, int node);
-/* Look at what an event changed. */
-void run_look(struct run *run);
+/* Formats the nodes of a bit mask as "server01 and server02", or "nobody". */
+void run_format_nodes(const struct run *run, unsigned nodes, char text[GROUP_TEXT_MAX]);
+/* Takes a new snapshot after an event, and updates the expectations and the timeline. */
+void run_update_snapshot(struct run *run);
 
 /* build.c */
-enum baton_err build_world(struct run *run, struct baton_error *error);
-/* What the policy says of the world, before anything is asked of it. */
-void build_on_stage(struct run *run, const struct policy *policy);
+void build_world(struct run *run);
+/* Declares the policy's resources and commands to the simulator. Call before the first request. */
+void build_declare_resources(struct run *run, const struct policy *policy);
 
 /* inject.c */
-int64_t inject_due_ms(const struct run *run); /* GROUP_NEVER_MS: nothing */
-enum baton_err inject_next(struct run *run, struct baton_error *error);
-void inject_step(struct run *run, const char *name, int node, bool begins);
+int64_t inject_next_action_due_ms(const struct run *run); /* GROUP_NEVER_MS: no action is left */
+enum baton_err inject_next_action(struct run *run, struct baton_error *error);
+void inject_schedule_actions_for_step(struct run *run, const char *name, int node, bool begins);
 
 /* trace.c */
-void trace_world(void *arg, const struct sim_trace *trace);
-/* A line of the timeline; its time is now. Returns its index, -1 where none is kept. */
-int trace_line(struct run *run, const struct run_entry *entry, const char *format, ...)
+void trace_on_simulator_event(void *arg, const struct sim_trace *trace);
+/* Adds a timeline entry at the current time. Returns its index; -1 if no timeline is kept. */
+int trace_add_timeline_entry(
+    struct run *run, const struct run_entry *entry, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* More is known of a line that is there. */
-void trace_more(struct run *run, int line, enum group_outcome outcome, const char *format, ...)
+/* Replaces the text and the outcome of an existing timeline entry. */
+void trace_update_timeline_entry(
+    struct run *run, int line, enum group_outcome outcome, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-/* What changed from run->moment to this one. */
-void trace_moment(struct run *run, const struct moment *now);
+/* Adds the differences between the group's states run->snapshot and `now` to the timeline. */
+void trace_snapshot_changes(struct run *run, const struct snapshot *now);
 
-/* A decision was made or begun; `text` is copied, NULL where it needs none. */
-void trace_point(struct run *run, enum run_kind kind, int node, bool begins, const char *text);
-/* It happened, maybe for the first time. */
-void trace_first(struct run *run, enum scenario_never what);
+/* Records a point at which the explorer can inject a fault. `text` is copied, and may be NULL. */
+void record_fault_injection_point(
+    struct run *run, enum run_kind kind, int node, bool begins, const char *text);
+/* Records the first occurrence of an event that expect.never can forbid. */
+void record_first_occurrence_time(struct run *run, enum scenario_never what);
 
-/* controller_trace.c; `arg` is the instance */
-void controller_trace(
-    void *arg, const struct controller *controller, const struct group_record *news);
+/* controller_trace.c; `arg` is the struct run_instance of the recording daemon */
+void controller_trace_journal_record(
+    void *arg, const struct controller *controller, const struct group_record *record);
 
 /* request_trace.c */
-bool request_trace_changes(const struct world_request *asked);
-void request_trace_begins(struct run *run, const struct sim_trace *trace);
-void request_trace_ends(struct run *run, const struct sim_trace *trace);
-bool request_trace_changing(const struct run *run, int node, const char *thing);
-void request_trace_forget(struct run *run, int instance);
+/* Returns true if a hook's or log line's event is a notice, which has its own timeline entry. */
+bool is_notification_event_name(const char *event);
+bool request_changes_state(const struct world_request *request);
+void request_trace_on_start(struct run *run, const struct sim_trace *trace);
+void request_trace_on_result(struct run *run, const struct sim_trace *trace);
+bool has_pending_resource_command(const struct run *run, int node, const char *resource);
+void request_trace_drop_unfinished(struct run *run, int instance);
 
 /* command_text.c */
-void command_text_print(const struct world_request *request, char *text, size_t size);
-/* With all its words, however long they are; for memory_free. */
-char *command_text_whole(const struct world_request *request);
+void command_text_format(const struct world_request *request, char *text, size_t size);
+/* Returns the untruncated command line, which the caller frees with memory_free. */
+char *command_text_format_full(const struct world_request *request);
 uint64_t command_text_hash(const struct world_request *request, int node);
 
 /* expectation.c */
-void expectation_init(struct run *run);
-/* All was as `run->moment` says from … until …; the end itself counts where `last`. */
-void expectation_span(struct run *run, int64_t from_ms, int64_t to_ms, bool last);
-void expectation_said(struct run *run, const char *text);
-void expectation_rows(struct run *run); /* after each event */
-void expectation_moved(struct run *run);
+/* Checks the scenario's expectations for a time interval; `last` includes the interval's end. */
+void expectation_check_interval(struct run *run, int64_t from_ms, int64_t to_ms, bool last);
+void expectation_check_logged_text(struct run *run, const char *text);
+void expectation_match_current_decision(struct run *run); /* call after each event */
+void expectation_count_owner_change(struct run *run);
 
-/* expectation.c: does the policy come to rest? */
-void livelock_reset(struct run *run); /* the scenario did something */
-void livelock_remediation(
-    struct run *run, const struct group *group, const struct group_move *plan);
+/* expectation.c: detection of endless automatic restarts */
+void livelock_reset(struct run *run); /* call after each scenario action */
+void livelock_count_remediation(struct run *run, const struct group *group);
 
 /* stall.c */
-void stall_look(struct run *run);
+void explain_stalled_failover(struct run *run);
 
 /* verdict.c */
-enum baton_err verdict_make(struct run *run, struct baton_error *error);
+enum baton_err verdict_evaluate_all(struct run *run, struct baton_error *error);
 
 #endif

@@ -1,30 +1,30 @@
--- The words of a scenario: what each takes, and what a mistake is called. read.c has this file
--- compiled in, runs a story in the environment that it returns, and reads the result into
--- `struct scenario`. So the fields here have the names, numbers and units of scenario.h.
+-- Defines the functions of the scenario language, and validates their arguments. read.c embeds this file, runs a
+-- scenario in the environment returned here, and copies the result into `struct scenario`. The fields therefore have
+-- the names, values and units of scenario.h.
 --
--- Each word makes an item that remembers its line: a mistake that shows only later is told
--- where it was written.
+-- Each function returns an item that records its source line, for errors that are found later. A parameter `fn` is the
+-- name of the scenario function, for error messages.
 local host = ...
 
 local NOBODY, NOWHERE = -1, -1
 local TIMES_MAX, NESTED_MAX = 1000000, 16
 local format, concat, match = string.format, table.concat, string.match
 
--- ---- Mistakes -----------------------------------------------------------------------------
+-- ---- Errors -------------------------------------------------------------------------------
 
-local function blame(line, ...)
+local function fail_at_line(line, ...)
     error(format("%s:%d: %s", host.file, line, format(...)), 0)
 end
 
 local function fail(...)
-    blame(host.line(), ...)
+    fail_at_line(host.line(), ...)
 end
 
-local function unknown(what, name, there_are)
-    fail("there is no %s '%s'; there are: %s", what, name, concat(there_are, ", "))
+local function fail_unknown_name(what, name, choices)
+    fail("there is no %s '%s'; there are: %s", what, name, concat(choices, ", "))
 end
 
-local function sorted_names(list)
+local function get_sorted_keys(list)
     local names = {}
     for name in pairs(list) do
         names[#names + 1] = type(name) == "string" and name or nil
@@ -33,375 +33,390 @@ local function sorted_names(list)
     return names
 end
 
--- C counts from 0.
-local function number_in(list, name)
+-- Returns the zero-based index of `name` in `list`, as C needs it, or nil.
+local function find_index(list, name)
     for i, each in ipairs(list) do
         if each == name then return i - 1 end
     end
 end
 
-local function seconds(ms)
+local function format_seconds(ms)
     return format("%.13g", ms / 1000)
 end
 
 -- ---- Items and arguments ------------------------------------------------------------------
 
-local items = {} -- The story gets an empty table for each, and can't look into it.
+local items = {} -- Maps each opaque handle (an empty table) that the scenario receives to its fields.
 
-local function item(kind, fields)
+local function new_scenario_item(kind, fields)
     local handle = {}
     fields.is, fields.line, items[handle] = kind, host.line(), fields
     return handle
 end
 
-local function type_of(value)
+local function get_type_name(value)
     return items[value] and "part of the scenario" or type(value)
 end
 
-local function count(word, least, most, ...)
+local function check_args(fn, least, most, ...)
     local n = select("#", ...)
     local bound = n > most and most or least
     if n > 0 and most == 0 then
-        fail("%s takes no argument: write %s()", word, word)
+        fail("%s takes no argument: write %s()", fn, fn)
     elseif n < least or n > most then
-        fail("%s takes %s %d argument%s, not %d", word,
+        fail("%s takes %s %d argument%s, not %d", fn,
             least == most and "exactly" or n > most and "at most" or "at least", bound, bound == 1 and "" or "s", n)
     end
     return ...
 end
 
-local function text(value, word, what, size)
+local function check_string(value, fn, what, size)
     if type(value) ~= "string" then
-        fail("%s: %s must be a text, not a %s", word, what, type_of(value))
+        fail("%s: %s must be a string, not a %s", fn, what, get_type_name(value))
     elseif #value == 0 or #value >= size or match(value, "\0") then
-        fail("%s: %s must have 1 to %d characters, not %d", word, what, size - 1, #value)
+        fail("%s: %s must have 1 to %d characters, not %d", fn, what, size - 1, #value)
     end
     return value
 end
 
-local function number(value, word, least, most)
+local function check_number(value, fn, least, most)
     if type(value) ~= "number" then
-        fail("%s takes a number here, not a %s", word, type_of(value))
+        fail("%s takes a number here, not a %s", fn, get_type_name(value))
     elseif value ~= value or value < least or value > most then
-        fail("%s: %.10g is not between %.10g and %.10g", word, value, least, most)
+        fail("%s: %.10g is not between %.10g and %.10g", fn, value, least, most)
     end
     return value
 end
 
-local function whole(value, word, least)
-    return math.tointeger(number(value, word, least, TIMES_MAX)) or fail("%s: %s is not a whole number", word, value)
+local function check_integer(value, fn, least)
+    return math.tointeger(check_number(value, fn, least, TIMES_MAX)) or fail("%s: %s is not a whole number", fn, value)
 end
 
-local function milliseconds(value)
+local function convert_to_ms(value)
     return math.floor(value * 1000.0 + 0.5)
 end
 
-local function time(value, word)
+local function parse_time(value, fn)
     if type(value) ~= "number" then
-        fail("%s takes a time in seconds, not a %s", word, type_of(value))
+        fail("%s takes a time in seconds, not a %s", fn, get_type_name(value))
     elseif value ~= value or value < 0 then
-        fail("%s(%.10g) lies in the past: a scenario begins at 0 s", word, value)
+        fail("%s(%.10g) lies in the past: a scenario begins at 0 s", fn, value)
     elseif value > host.end_max_ms / 1000 then
-        fail("%s(%.10g) never comes: a scenario ends within %d days", word, value, host.end_max_ms // 86400000)
+        fail("%s(%.10g) is too late: a scenario must end within %d days", fn, value, host.end_max_ms // 86400000)
     end
-    return milliseconds(value)
+    return convert_to_ms(value)
 end
 
-local function node(value, word)
-    return number_in(host.nodes, text(value, word, "a node", host.name_size)) or unknown("node", value, host.nodes)
+local function parse_node(value, fn)
+    return find_index(host.nodes, check_string(value, fn, "a node", host.name_size))
+        or fail_unknown_name("node", value, host.nodes)
 end
 
--- A table of options, or nil, with no other keys than `keys`.
-local function options(value, word, keys)
-    if value ~= nil and type_of(value) ~= "table" then
-        fail("%s: { … } belongs here, not a %s", word, type_of(value))
+-- Checks that `value` is nil or a table with no keys other than `keys`. Returns a table.
+local function check_options(value, fn, keys)
+    if value ~= nil and get_type_name(value) ~= "table" then
+        fail("%s: the options must be a table { … }, not a %s", fn, get_type_name(value))
     end
     for key in pairs(value or {}) do
-        if type(key) ~= "string" then fail("%s: %s = … belongs here", word, keys[1]) end
+        if type(key) ~= "string" then fail("%s: each option needs a name, as in %s = …", fn, keys[1]) end
     end
-    for _, key in ipairs(sorted_names(value or {})) do
-        if not number_in(keys, key) then fail("%s has no '%s'; it has: %s", word, key, concat(keys, ", ")) end
+    for _, key in ipairs(get_sorted_keys(value or {})) do
+        if not find_index(keys, key) then fail("%s has no option '%s'; it has: %s", fn, key, concat(keys, ", ")) end
     end
     return value or {}
 end
 
-local function optional(read, value, ...)
+local function parse_if_set(read, value, ...)
     if value ~= nil then return read(value, ...) end
 end
 
-local words = {}
+local api = {}
 
--- ---- Faults: how one is written follows from the shape in its row --------------------------
+-- ---- Faults: the shape in the fault table determines the arguments -------------------------
 
 local CONTROLLER, CONTROLLERS, FIRST_NODE = 0, 2, #host.places
-local controllers = host.peers and 0 or host.shared and 2 or 1 -- How many of those places are there.
+local controllers = host.peers and 0 or host.shared and 2 or 1 -- Number of controllers in this run.
 
--- `others`: how many of the places that are no node will do, too.
-local function place(value, word, others)
-    local what, there_are = others > CONTROLLERS and "place" or "node", {}
-    text(value, word, "a " .. what, host.name_size)
+-- Returns the index of a simulated host. Accepts any node, and the first `others` hosts that are not nodes.
+local function parse_host_name(value, fn, others)
+    local what, choices = others > CONTROLLERS and "place" or "node", {}
+    check_string(value, fn, "a " .. what, host.name_size)
     for i = 1, others do
         if i <= controllers or i > CONTROLLERS then
             if host.places[i] == value then return i - 1 end
-            there_are[#there_are + 1] = host.places[i]
+            choices[#choices + 1] = host.places[i]
         end
     end
-    local found = number_in(host.nodes, value)
+    local found = find_index(host.nodes, value)
     if found then return FIRST_NODE + found end
-    unknown(what, value, table.move(host.nodes, 1, #host.nodes, #there_are + 1, there_are))
+    fail_unknown_name(what, value, table.move(host.nodes, 1, #host.nodes, #choices + 1, choices))
 end
 
-local function with_number(fault, row, value)
-    number(value, row.name, row.least, row.most)
-    if row.in_ms then fault.ms = milliseconds(value) else fault.value = value end
+local function set_fault_magnitude(fault, row, value)
+    check_number(value, row.name, row.least, row.most)
+    if row.in_ms then fault.ms = convert_to_ms(value) else fault.value = value end
     return fault
 end
 
-local function link(row, one, other, given)
-    local a, b = place(one, row.name, FIRST_NODE), place(other, row.name, FIRST_NODE)
+local function parse_network_link(row, one, other, given)
+    local a, b = parse_host_name(one, row.name, FIRST_NODE), parse_host_name(other, row.name, FIRST_NODE)
     if a == b then
-        fail("%s: a link has two ends", row.name)
+        fail("%s: a network link needs two different hosts", row.name)
     elseif math.min(a, b) == CONTROLLER and host.is_local[math.max(a, b) - FIRST_NODE + 1] then
         fail("%s: the controller runs on that node, no link is between them", row.name)
     end
-    return { place = a, other = b, one_way = options(given, row.name, { "one_way" }).one_way }
+    return { place = a, other = b, one_way = check_options(given, row.name, { "one_way" }).one_way }
 end
 
-local function spell(row, effect, given)
-    if not match(text(effect, row.name, "an effect", host.what_size), ".%.[^.]+$") then
-        fail("%s: '%s' is not an effect; write THING.VERB: \"address.add\"", row.name, effect)
+local function parse_action_fault_args(row, effect, given)
+    if not match(check_string(effect, row.name, "an effect", host.what_size), ".%.[^.]+$") then
+        fail("%s: '%s' does not name an action; write RESOURCE.VERB: \"address.add\"", row.name, effect)
     end
-    given = options(given, row.name, { "on", "times" })
-    return { what = effect, place = optional(place, given.on, row.name, 0),
-        times = optional(whole, given.times, "times", 1) }
+    given = check_options(given, row.name, { "on", "times" })
+    return { what = effect, place = parse_if_set(parse_host_name, given.on, row.name, 0),
+        times = parse_if_set(check_integer, given.times, "times", 1) }
 end
 
-local function on_node_or_all(row, name)
-    return { place = optional(place, name, row.name, 0) }
+local function parse_optional_node(row, name)
+    return { place = parse_if_set(parse_host_name, name, row.name, 0) }
 end
 
--- How many arguments at least and at most, and what is made of them. In the order of enum sim_shape.
+-- For each form of a fault's arguments (enum sim_shape): the minimum and maximum count, and the parser.
 local shapes = {
     { 0, 0, function() return {} end },
-    { 1, 1, function(row, name) return { place = place(name, row.name, row.of_controller and CONTROLLERS or 0) } end },
+    { 1, 1, function(row, name)
+        return { place = parse_host_name(name, row.name, row.of_controller and CONTROLLERS or 0) }
+    end },
     { 1, 2, function(row, name, service)
-        local at = place(name, row.name, 0)
-        return { place = at, what = optional(text, service, row.name, "a service", host.what_size) }
+        local at = parse_host_name(name, row.name, 0)
+        return { place = at, what = parse_if_set(check_string, service, row.name, "a service", host.what_size) }
     end },
-    { 2, 2, function(row, name, thing)
-        return { place = place(name, row.name, 0), what = text(thing, row.name, "a thing", host.what_size) }
+    { 2, 2, function(row, name, resource)
+        return { place = parse_host_name(name, row.name, 0),
+            what = check_string(resource, row.name, "a resource", host.what_size) }
     end },
-    { 2, 3, link },
-    { 3, 4, function(row, a, b, value, given) return with_number(link(row, a, b, given), row, value) end },
-    { 0, 1, on_node_or_all },
-    { 2, 2, function(row, name, value) return with_number({ place = place(name, row.name, 1) }, row, value) end },
-    { 1, 2, spell },
-    { 2, 3, function(row, effect, value, given) return with_number(spell(row, effect, given), row, value) end },
-    { 1, 1, function(row, value) return with_number({}, row, value) end },
-    { 0, 1, on_node_or_all },
-    { 0, 1, function(row, ip) return { what = optional(text, ip, row.name, "an address", host.what_size) } end },
+    { 2, 3, parse_network_link },
+    { 3, 4, function(row, a, b, value, given)
+        return set_fault_magnitude(parse_network_link(row, a, b, given), row, value)
+    end },
+    { 0, 1, parse_optional_node },
+    { 2, 2, function(row, name, value)
+        return set_fault_magnitude({ place = parse_host_name(name, row.name, 1) }, row, value)
+    end },
+    { 1, 2, parse_action_fault_args },
+    { 2, 3, function(row, effect, value, given)
+        return set_fault_magnitude(parse_action_fault_args(row, effect, given), row, value)
+    end },
+    { 1, 1, function(row, value) return set_fault_magnitude({}, row, value) end },
+    { 0, 1, parse_optional_node },
+    { 0, 1, function(row, ip)
+        return { what = parse_if_set(check_string, ip, row.name, "an address", host.what_size) }
+    end },
     { 2, 3, function(row, name, value, service)
-        local at = place(name, row.name, 0)
-        return with_number({ place = at, what = optional(text, service, row.name, "a service", host.what_size) },
-            row, value)
+        local at = parse_host_name(name, row.name, 0)
+        local what = parse_if_set(check_string, service, row.name, "a service", host.what_size)
+        return set_fault_magnitude({ place = at, what = what }, row, value)
     end },
 }
 
-local function action(kind, fields)
-    fields.kind = number_in({ "fault", "kill", "start", "command", "alert", "reload", "join" }, kind)
+local function new_action(kind, fields)
+    fields.kind = find_index({ "fault", "kill", "start", "command", "alert", "reload", "join" }, kind)
     fields.at, fields.node, fields.restart_ms = fields.at or NOBODY, fields.node or NOBODY, fields.restart_ms or -1
     fields.fault = fields.fault or {}
     fields.fault.place, fields.fault.other = fields.fault.place or NOWHERE, fields.fault.other or NOWHERE
-    return item("action", fields)
+    return new_scenario_item("action", fields)
 end
 
 local fault_names = {}
 for i, row in ipairs(host.faults) do
     local least, most, read = table.unpack(shapes[row.shape + 1])
     fault_names[i] = row.name
-    words[row.name] = function(...)
+    api[row.name] = function(...)
         if row.wants_peers and not host.peers and not (row.of_store and host.shared) then
-            fail("%s: only if each node has a Baton%s", row.name,
-                row.of_store and ", or controllers share groups" or "")
+            fail("%s needs peer mode%s", row.name,
+                row.of_store and ", or several controllers (<controllers> in the configuration)" or "")
         end
-        local fault = read(row, count(row.name, least, most, ...))
+        local fault = read(row, check_args(row.name, least, most, ...))
         fault.kind = i - 1
-        return action("fault", { fault = fault })
+        return new_action("fault", { fault = fault })
     end
 end
 
 -- ---- The daemon, commands, alarms ---------------------------------------------------------
 
--- The first argument says whose daemon: among peers a node; of two controllers it may name one.
--- Returns its number and the options.
-local function whose(word, most, ...)
+-- Returns the index of the addressed daemon, and the options. In peer mode the first argument must name a node; in a
+-- controller pool it may name a controller.
+local function parse_daemon_args(fn, most, ...)
     if host.shared and type((...)) == "string" then
-        local name, given = count(word, 1, 1 + most, ...)
+        local name, given = check_args(fn, 1, 1 + most, ...)
         local both = table.move(host.places, 1, CONTROLLERS, 1, {})
-        return number_in(both, name) or unknown("controller", name, both), given
+        return find_index(both, name) or fail_unknown_name("controller", name, both), given
     elseif not host.peers then
-        return host.shared and CONTROLLER or NOBODY, (count(word, 0, most, ...))
+        return host.shared and CONTROLLER or NOBODY, (check_args(fn, 0, most, ...))
     end
     if type((...)) ~= "string" then
-        fail("%s: there is a Baton on every node: %s \"NODE\" says whose", word, word)
+        fail("%s: in peer mode, name the daemon's node: %s \"NODE\"", fn, fn)
     end
-    local name, given = count(word, 1, 1 + most, ...)
-    return node(name, word), given
+    local name, given = check_args(fn, 1, 1 + most, ...)
+    return parse_node(name, fn), given
 end
 
 local EDITS = { "commands", "names" }
 
--- Adds the options `edit` and `set` to the fields of an action.
-local function with_edit(fields, given, word)
-    local edit, lines = optional(text, given.edit, word, "edit", host.name_size), {}
-    fields.edit = edit and 1 + (number_in(EDITS, edit) or unknown("edit", edit, EDITS))
-    if given.set ~= nil and (type_of(given.set) ~= "table" or #given.set > 0) then
-        fail("%s: write set = { NAME = VALUE, … }", word)
+-- Adds the options for a configuration edit, `edit` and `set`, to the fields of a scenario action.
+local function add_config_edit_options(fields, given, fn)
+    local edit, lines = parse_if_set(check_string, given.edit, fn, "edit", host.name_size), {}
+    fields.edit = edit and 1 + (find_index(EDITS, edit) or fail_unknown_name("edit", edit, EDITS))
+    if given.set ~= nil and (get_type_name(given.set) ~= "table" or #given.set > 0) then
+        fail("%s: write set = { NAME = VALUE, … }", fn)
     end
-    for i, name in ipairs(sorted_names(given.set or {})) do
+    for i, name in ipairs(get_sorted_keys(given.set or {})) do
         local value = given.set[name]
-        lines[i] = number_in({ "string", "number", "boolean" }, type(value))
+        lines[i] = find_index({ "string", "number", "boolean" }, type(value))
             and match(format("%s\n%s\n", name, value), "^[^\n\0]+\n[^\n\0]*\n$")
-            or fail("%s: %s must be a line of text, a number or a boolean", word, name)
+            or fail("%s: %s must be a line of text, a number or a boolean", fn, name)
     end
-    fields.settings = lines[1] and text(concat(lines), word, "set", host.settings_size)
+    fields.settings = lines[1] and check_string(concat(lines), fn, "set", host.settings_size)
     return fields
 end
 
-function words.reload(...)
+function api.reload(...)
     local at, given = NOBODY, ...
-    if type(given) == "string" then at, given = whose("reload", 1, ...) else count("reload", 0, 1, ...) end
-    return action("reload", with_edit({ at = at }, options(given, "reload", { "edit", "set" }), "reload"))
+    if type(given) == "string" then at, given = parse_daemon_args("reload", 1, ...)
+    else check_args("reload", 0, 1, ...) end
+    given = check_options(given, "reload", { "edit", "set" })
+    return new_action("reload", add_config_edit_options({ at = at }, given, "reload"))
 end
 
-function words.second_group(...)
-    local what = count("second_group", 1, 1, ...)
+function api.second_group(...)
+    local what = check_args("second_group", 1, 1, ...)
     if (items[what] or {}).is ~= "action" then
-        return action("join", { second = true, fault = { place = place(what, "second_group", 0) } })
+        return new_action("join", { second = true, fault = { place = parse_host_name(what, "second_group", 0) } })
     end
     local fields = { second = true }
     for key, value in pairs(items[what]) do fields[key] = value end
-    return item("action", fields)
+    return new_scenario_item("action", fields)
 end
 
-function words.kill_daemon(...)
-    local at, given = whose("kill_daemon", 1, ...)
-    given = options(given, "kill_daemon", { "restart", "records", "edit", "set" })
-    local restart_ms = optional(time, given.restart, "restart")
-    local records = optional(text, given.records, "kill_daemon", "records", host.name_size) or "lost"
-    if records ~= "kept" and records ~= "lost" then unknown("fate of records", records, { "kept", "lost" }) end
-    return action("kill",
-        with_edit({ at = at, restart_ms = restart_ms, keep_records = records == "kept" }, given, "kill_daemon"))
+function api.kill_daemon(...)
+    local at, given = parse_daemon_args("kill_daemon", 1, ...)
+    given = check_options(given, "kill_daemon", { "restart", "records", "edit", "set" })
+    local restart_ms = parse_if_set(parse_time, given.restart, "restart")
+    local records = parse_if_set(check_string, given.records, "kill_daemon", "records", host.name_size) or "lost"
+    if records ~= "kept" and records ~= "lost" then fail_unknown_name("records value", records, { "kept", "lost" }) end
+    return new_action("kill", add_config_edit_options(
+        { at = at, restart_ms = restart_ms, keep_records = records == "kept" }, given, "kill_daemon"))
 end
 
-function words.start_daemon(...)
-    return action("start", { at = (whose("start_daemon", 0, ...)) })
+function api.start_daemon(...)
+    return new_action("start", { at = (parse_daemon_args("start_daemon", 0, ...)) })
 end
 
--- `name`: that of group_command_name. `of_node`: its first argument is a node.
-local function command(word, name, of_node, keys)
-    words[word] = function(...)
-        local about, given = count(word, of_node and 1 or 0, of_node and 2 or 1, ...)
-        if of_node then about = node(about, word) else about, given = nil, about end
-        given = options(given, word, keys or { "at", "reason" })
-        local made = { command = number_in(host.commands, name), node = optional(node, given.to, "to") or about,
-            force = given.force, at = optional(node, given.at, "at"),
-            ends_ms = optional(time, given.ends, "ends") or -1 }
-        if made.at and not host.peers then fail("at: one controller takes all commands, not one on each node") end
-        made.reason = optional(text, given.reason, "reason", "it", host.text_size)
-        return action("command", made)
+-- Defines an operator's command. `name` is as in group_command_name; `of_node`: the first argument is a node.
+local function define_operator_command(fn, name, of_node, keys)
+    api[fn] = function(...)
+        local about, given = check_args(fn, of_node and 1 or 0, of_node and 2 or 1, ...)
+        if of_node then about = parse_node(about, fn) else about, given = nil, about end
+        given = check_options(given, fn, keys or { "at", "reason" })
+        local made = { command = find_index(host.commands, name), force = given.force,
+            node = parse_if_set(parse_node, given.to, "to") or about, at = parse_if_set(parse_node, given.at, "at"),
+            ends_ms = parse_if_set(parse_time, given.ends, "ends") or -1 }
+        if made.at and not host.peers then fail("the command option 'at' needs peer mode (a batond on each node)") end
+        made.reason = parse_if_set(check_string, given.reason, "reason", "the value", host.text_size)
+        return new_action("command", made)
     end
 end
 
-command("failover", "failover", false, { "at", "to", "force", "reason" })
-command("failback", "failback")
-command("drill", "drill")
-command("fence_drill", "fence drill")
-command("pause", "pause")
-command("resume", "resume")
-command("confirm_stopped", "confirm-stopped", true)
-command("maintenance", "maintenance", true, { "at", "ends", "reason" })
-command("maintenance_over", "end of maintenance", true)
+define_operator_command("failover", "failover", false, { "at", "to", "force", "reason" })
+define_operator_command("failback", "failback")
+define_operator_command("drill", "drill")
+define_operator_command("fence_drill", "fence drill")
+define_operator_command("pause", "pause")
+define_operator_command("resume", "resume")
+define_operator_command("confirm_stopped", "confirm-stopped", true)
+define_operator_command("maintenance", "maintenance", true, { "at", "ends", "reason" })
+define_operator_command("end_maintenance", "end of maintenance", true)
 
--- alert.down("server01", { … }); without a node it speaks of the service.
-local function alert(word, down)
+-- Returns the function alert.down or alert.clear. Without a node argument, the alert is about the service.
+local function make_alert_function(fn, down)
     return function(...)
         local of_node = type((...)) == "string"
-        local about, given = count(word, 0, of_node and 2 or 1, ...)
-        if of_node then about = node(about, word) else about, given = nil, about end
-        given = options(given, word, { "at", "name", "text", "since" })
-        return action("alert", { down = down, node = about, at = optional(node, given.at, "at"),
-            name = optional(text, given.name, word, "name", host.name_size),
-            reason = optional(text, given.text, word, "text", host.text_size),
-            since_ms = optional(time, given.since, "since") or -1 })
+        local about, given = check_args(fn, 0, of_node and 2 or 1, ...)
+        if of_node then about = parse_node(about, fn) else about, given = nil, about end
+        given = check_options(given, fn, { "at", "name", "text", "since" })
+        return new_action("alert", { down = down, node = about, at = parse_if_set(parse_node, given.at, "at"),
+            name = parse_if_set(check_string, given.name, fn, "name", host.name_size),
+            reason = parse_if_set(check_string, given.text, fn, "text", host.text_size),
+            since_ms = parse_if_set(parse_time, given.since, "since") or -1 })
     end
 end
 
-local alerts = { down = alert("alert.down", true), clear = alert("alert.clear", false) }
+local alerts = { down = make_alert_function("alert.down", true), clear = make_alert_function("alert.clear", false) }
 
--- ---- What must hold -----------------------------------------------------------------------
+-- ---- Expectations -------------------------------------------------------------------------
 
 local expect = {}
 
-local function expectation(kind, fields)
-    fields.kind = number_in({ "state", "owner", "serves", "blocked", "outage", "moves", "never", "logged", "not_logged",
-        "row" }, kind)
+local function new_expectation(kind, fields)
+    fields.kind = find_index({ "state", "owner", "serves", "blocked", "outage", "moves", "never", "logged",
+        "not_logged", "row" }, kind)
     for _, key in ipairs { "node", "from_ms", "to_ms", "by_ms", "at_most_ms", "least", "most" } do
         fields[key] = fields[key] or -1
     end
-    return item("expect", fields)
+    return new_scenario_item("expect", fields)
 end
 
-local function read_span(given)
-    local at, from = optional(time, given.at, "at"), optional(time, given.from, "from")
-    local to, by = optional(time, given.to, "to"), optional(time, given.by, "by")
+local function parse_time_range(given)
+    local at, from = parse_if_set(parse_time, given.at, "at"), parse_if_set(parse_time, given.from, "from")
+    local to, by = parse_if_set(parse_time, given.to, "to"), parse_if_set(parse_time, given.by, "by")
     if to and by or at and (from or to or by) then
-        fail("a span is { from =, to = }, { from =, by = } or { at = }, not two of them")
+        fail("a time range must be exactly one of { from =, to = }, { from =, by = } and { at = }")
     elseif from and (to or by or from) < from then
-        fail("%s = %s lies before from = %s", to and "to" or "by", seconds(to or by), seconds(from))
+        fail("%s = %s lies before from = %s", to and "to" or "by", format_seconds(to or by), format_seconds(from))
     end
     return { from_ms = at or from or to and 0, to_ms = at or to, by_ms = by }
 end
 
--- Of the form expect.WORD(WHAT[, span]). `read` puts WHAT into the fields.
-local function with_span(word, kind, read)
+-- Returns a function of the form expect.NAME(VALUE[, range]). `read` stores VALUE in the fields.
+local function make_expectation_function(fn, kind, read)
     return function(...)
-        local what, given = count(word, 1, 2, ...)
-        local fields = read_span(options(given, word, { "at", "by", "from", "to" }))
-        read(fields, what, word)
-        return expectation(kind, fields)
+        local what, given = check_args(fn, 1, 2, ...)
+        local fields = parse_time_range(check_options(given, fn, { "at", "by", "from", "to" }))
+        read(fields, what, fn)
+        return new_expectation(kind, fields)
     end
 end
 
 for name, state in pairs(host.states) do
-    expect[name] = with_span("this expectation", "state", function(fields, what, word)
-        fields.state, fields.node = state, node(what, word)
+    expect[name] = make_expectation_function("this expectation", "state", function(fields, what, fn)
+        fields.state, fields.node = state, parse_node(what, fn)
     end)
 end
 
-local function node_or_nobody(fields, what, word)
-    fields.node = what == "nobody" and NOBODY or node(what, word)
+local function parse_expected_node(fields, what, fn)
+    fields.node = what == "nobody" and NOBODY or parse_node(what, fn)
 end
 
-local function one_text(fields, what, word)
-    fields.text = text(what, word, "the text", host.text_size)
+local function set_expected_text(fields, what, fn)
+    fields.text = check_string(what, fn, "the text", host.text_size)
 end
 
-expect.owner = with_span("expect.owner", "owner", node_or_nobody)
-expect.serves = with_span("expect.serves", "serves", node_or_nobody)
-expect.not_logged = with_span("expect.not_logged", "not_logged", one_text)
+expect.owner = make_expectation_function("expect.owner", "owner", parse_expected_node)
+expect.serves = make_expectation_function("expect.serves", "serves", parse_expected_node)
+expect.not_logged = make_expectation_function("expect.not_logged", "not_logged", set_expected_text)
 
-expect.row = with_span("expect.row", "row", function(fields, what, word) fields.row = whole(what, word, 1) end)
+expect.row = make_expectation_function("expect.row", "row",
+    function(fields, what, fn) fields.row = check_integer(what, fn, 1) end)
 
-expect.blocked = with_span("expect.blocked", "blocked", function(fields, what, word)
-    fields.blocked = text(what, word, "a block", host.name_size) == "any" and -1 or number_in(host.blocked_reasons,
-        what)
-        or unknown("kind of block", what, { concat(host.blocked_reasons, ", "), "any" })
+expect.blocked = make_expectation_function("expect.blocked", "blocked", function(fields, what, fn)
+    check_string(what, fn, "the block reason", host.name_size)
+    fields.blocked = what == "any" and -1 or find_index(host.blocked_reasons, what)
+        or fail_unknown_name("block reason", what, { concat(host.blocked_reasons, ", "), "any" })
 end)
 
--- A list of texts is kept one on a line.
-expect.logged = with_span("expect.logged", "logged", function(fields, what, word)
-    if type_of(what) ~= "table" then return one_text(fields, what, word) end
+-- The texts of expect.logged { … } are stored as one string, with one text per line.
+expect.logged = make_expectation_function("expect.logged", "logged", function(fields, what, fn)
+    if get_type_name(what) ~= "table" then return set_expected_text(fields, what, fn) end
     for i = 1, #what do
         if type(what[i]) ~= "string" or not match(what[i], "^[^\n\0]+$") then
             fail("expect.logged: text %d of the list is not a line of text", i)
@@ -416,93 +431,96 @@ expect.logged = with_span("expect.logged", "logged", function(fields, what, word
 end)
 
 function expect.outage(...)
-    local given = options(count("expect.outage", 1, 1, ...), "expect.outage", { "at_most", "from", "to" })
-    local at_most_ms = optional(time, given.at_most, "at_most")
+    local given = check_options(check_args("expect.outage", 1, 1, ...), "expect.outage", { "at_most", "from", "to" })
+    local at_most_ms = parse_if_set(parse_time, given.at_most, "at_most")
         or fail("expect.outage needs a limit: expect.outage { at_most = SECONDS }")
-    local fields = read_span(given)
+    local fields = parse_time_range(given)
     fields.at_most_ms = at_most_ms
-    return expectation("outage", fields)
+    return new_expectation("outage", fields)
 end
 
 function expect.moves(...)
-    local given = options(count("expect.moves", 1, 1, ...), "expect.moves", { "at_least", "at_most", "exactly" })
-    local exactly = optional(whole, given.exactly, "exactly", 0)
-    local least, most = optional(whole, given.at_least, "at_least", 0), optional(whole, given.at_most, "at_most", 0)
+    local given = check_options(check_args("expect.moves", 1, 1, ...), "expect.moves",
+        { "at_least", "at_most", "exactly" })
+    local exactly = parse_if_set(check_integer, given.exactly, "exactly", 0)
+    local least = parse_if_set(check_integer, given.at_least, "at_least", 0)
+    local most = parse_if_set(check_integer, given.at_most, "at_most", 0)
     if exactly and (least or most) then
         fail("expect.moves: exactly can't be combined with at_least or at_most")
     elseif not (exactly or least or most) then
         fail("expect.moves needs a number: expect.moves { exactly = N }")
     end
-    return expectation("moves", { least = exactly or least, most = exactly or most })
+    return new_expectation("moves", { least = exactly or least, most = exactly or most })
 end
 
 function expect.never(...)
-    local name = text(count("expect.never", 1, 1, ...), "expect.never", "it", host.text_size)
-    return expectation("never",
-        { never = number_in(host.nevers, name) or unknown("expect.never", name, host.nevers), text = name })
+    local name = check_string(check_args("expect.never", 1, 1, ...), "expect.never", "the value", host.text_size)
+    return new_expectation("never",
+        { never = find_index(host.nevers, name) or fail_unknown_name("expect.never", name, host.nevers), text = name })
 end
 
 -- ---- at, step, set, running, ends ---------------------------------------------------------
 
 local AT, STEP_BEGINS, STEP_ENDS = 0, 1, 2
 
-function words.step(...)
-    local name, given = count("step", 1, 2, ...)
-    text(name, "step", "its name", host.name_size)
-    given = options(given, "step", { "on", "nth", "ends", "after" })
-    return item("step", { step = name, step_node = optional(node, given.on, "step: on"),
-        nth = optional(whole, given.nth, "step: nth", 1) or 1, when = given.ends and STEP_ENDS or STEP_BEGINS,
-        at_ms = optional(time, given.after, "after") or 0 })
+function api.step(...)
+    local name, given = check_args("step", 1, 2, ...)
+    check_string(name, "step", "its name", host.name_size)
+    given = check_options(given, "step", { "on", "nth", "ends", "after" })
+    return new_scenario_item("step", { step = name, step_node = parse_if_set(parse_node, given.on, "step: on"),
+        nth = parse_if_set(check_integer, given.nth, "step: nth", 1) or 1,
+        when = given.ends and STEP_ENDS or STEP_BEGINS, at_ms = parse_if_set(parse_time, given.after, "after") or 0 })
 end
 
-function words.at(when, ...)
-    if select("#", ...) == 0 then fail("at(…) takes a time or a step, and what happens then") end
+function api.at(when, ...)
+    if select("#", ...) == 0 then fail("at(…) needs a time or a step, and at least one action") end
     local step, actions = items[when], table.pack(...)
-    step = step and step.is == "step" and step or { when = AT, at_ms = time(when, "at") }
+    step = step and step.is == "step" and step or { when = AT, at_ms = parse_time(when, "at") }
     for i = 1, actions.n do
         if (items[actions[i]] or {}).is ~= "action" then
-            fail("at(…): its argument %d must be a fault or a command, not a %s", i + 1, type_of(actions[i]))
+            fail("at(…): its argument %d must be a fault or a command, not a %s", i + 1, get_type_name(actions[i]))
         end
     end
-    return item("at", { step = step, actions = actions })
+    return new_scenario_item("at", { step = step, actions = actions })
 end
 
-local function list(value, form)
-    return type_of(value) == "table" and value or fail("%s takes a list, not a %s", form, type_of(value))
+local function check_list(value, form)
+    return get_type_name(value) == "table" and value or fail("%s takes a list, not a %s", form, get_type_name(value))
 end
 
-function words.set(...)
-    return item("set", { values = list(count("set", 1, 1, ...), "set { NAME = VALUE, … }") })
+function api.set(...)
+    return new_scenario_item("set", { values = check_list(check_args("set", 1, 1, ...), "set { NAME = VALUE, … }") })
 end
 
-function words.running(...)
-    local names, nodes = list(count("running", 1, 1, ...), "running { NODE, … }"), {}
-    for i = 1, #names do nodes[i] = node(names[i], "running") end
-    return item("running", { nodes = nodes })
+function api.running(...)
+    local names, nodes = check_list(check_args("running", 1, 1, ...), "running { NODE, … }"), {}
+    for i = 1, #names do nodes[i] = parse_node(names[i], "running") end
+    return new_scenario_item("running", { nodes = nodes })
 end
 
-function words.ends(...)
-    return item("ends", { at_ms = time(count("ends", 1, 1, ...), "ends") })
+function api.ends(...)
+    return new_scenario_item("ends", { at_ms = parse_time(check_args("ends", 1, 1, ...), "ends") })
 end
 
--- ---- The list of a scenario ---------------------------------------------------------------
+-- ---- Assembling the scenario from its items -----------------------------------------------
 
-local made -- The one scenario of the file, as read.c takes it.
+local made -- The file's only scenario, in the form that read.c copies.
 local last_at, ends = { ms = 0, line = 0 }, nil
-local named_ms, expected = 0, { ms = 0 } -- The last times that an action and an expectation name.
+local named_ms, expected = 0, { ms = 0 } -- The latest times given in any action, and in any expectation.
 
-local take = {
-    action = function(each) blame(each.line, "this has no time: put it into at(TIME, …)") end,
-    step = function(each) blame(each.line, "nothing happens at this step: put it into at(step(…), …)") end,
-    scenario = function(each) blame(each.line, "a scenario can't be part of another") end,
+local add_to_scenario = {
+    action = function(each) fail_at_line(each.line, "this action has no time: put it into at(TIME, …)") end,
+    step = function(each) fail_at_line(each.line, "this step has no action: put it into at(step(…), …)") end,
+    scenario = function(each) fail_at_line(each.line, "a scenario can't be part of another") end,
 }
 
-function take.at(each)
+function add_to_scenario.at(each)
     local step = each.step
     if #made.events + each.actions.n > host.events_max then
-        blame(each.line, "a scenario has at most %d actions", host.events_max)
+        fail_at_line(each.line, "a scenario has at most %d actions", host.events_max)
     elseif step.when == AT and step.at_ms < last_at.ms then
-        blame(each.line, "at(%s) lies in the past: the line above is at %s s", seconds(step.at_ms), seconds(last_at.ms))
+        fail_at_line(each.line, "at(%s) lies in the past: the line above is at %s s", format_seconds(step.at_ms),
+            format_seconds(last_at.ms))
     elseif step.when == AT then
         last_at = { ms = step.at_ms, line = each.line }
     end
@@ -513,153 +531,159 @@ function take.at(each)
     end
 end
 
-function take.expect(each)
+function add_to_scenario.expect(each)
     local last_ms = math.max(each.from_ms, each.to_ms, each.by_ms)
     if #made.expects == host.expects_max then
-        blame(each.line, "a scenario has at most %d expectations", host.expects_max)
+        fail_at_line(each.line, "a scenario has at most %d expectations", host.expects_max)
     end
     expected = last_ms > expected.ms and { ms = last_ms, line = each.line } or expected
     table.insert(made.expects, each)
 end
 
-function take.set(each)
+function add_to_scenario.set(each)
     for name in pairs(each.values) do
-        if type(name) ~= "string" then blame(each.line, "set { NAME = VALUE, … } has a value without a name") end
+        if type(name) ~= "string" then fail_at_line(each.line, "set { NAME = VALUE, … } has a value without a name") end
     end
-    for _, name in ipairs(sorted_names(each.values)) do
+    for _, name in ipairs(get_sorted_keys(each.values)) do
         local value = each.values[name]
         if #made.sets == host.sets_max then
-            blame(each.line, "a scenario sets at most %d values", host.sets_max)
-        elseif not number_in({ "string", "number", "boolean" }, type(value)) then
-            blame(each.line, "set: %s must be a text, a number or a boolean, not a %s", name, type_of(value))
+            fail_at_line(each.line, "a scenario sets at most %d values", host.sets_max)
+        elseif not find_index({ "string", "number", "boolean" }, type(value)) then
+            fail_at_line(each.line, "set: %s must be a string, a number or a boolean, not a %s", name,
+                get_type_name(value))
         end
         table.insert(made.sets, { name = name, value = tostring(value), line = each.line })
     end
 end
 
-function take.running(each)
-    if made.running then blame(each.line, "running { … } is given twice") end
+function add_to_scenario.running(each)
+    if made.running then fail_at_line(each.line, "running { … } is given twice") end
     made.running = each.nodes
 end
 
-function take.ends(each)
-    if ends then blame(each.line, "ends(…) is given twice") end
+function add_to_scenario.ends(each)
+    if ends then fail_at_line(each.line, "ends(…) is given twice") end
     ends = each
 end
 
-local function take_all(parts, depth)
+local function add_scenario_items(parts, depth)
     local line = made.line
-    if depth > NESTED_MAX then blame(line, "lists are nested more than %d deep", NESTED_MAX) end
+    if depth > NESTED_MAX then fail_at_line(line, "lists are nested more than %d deep", NESTED_MAX) end
     for i = 1, #parts do
         local each = items[parts[i]]
         if each then
             line = each.line
-            take[each.is](each)
+            add_to_scenario[each.is](each)
         elseif type(parts[i]) == "table" then
-            take_all(parts[i], depth + 1)
+            add_scenario_items(parts[i], depth + 1)
         else
-            blame(line, "what comes after this line is a %s, not a part of a scenario", type(parts[i]))
+            fail_at_line(line, "the item after this line is a %s, not an action, expectation or setting",
+                type(parts[i]))
         end
     end
 end
 
--- Who writes milliseconds would wait for years to go by: a long scenario is asked for by `ends`.
-local function end_ms()
+-- Returns the end time. A very long scenario needs an explicit `ends`, to catch times written in milliseconds.
+local function compute_end_ms()
     local last = expected.ms > named_ms and expected or { ms = named_ms, line = last_at.line }
     if not ends and last.ms > host.near_max_ms then
-        blame(last.line, "%s s is more than a day, and times are in seconds; if it is meant, write ends(%s) too",
-            seconds(last.ms), seconds(last.ms + host.tail_ms))
+        fail_at_line(last.line,
+            "%s s is more than a day, and times are in seconds; if that is intended, write ends(%s) too",
+            format_seconds(last.ms), format_seconds(last.ms + host.tail_ms))
     elseif not ends then
         return last.ms + host.tail_ms
     elseif ends.at_ms < last_at.ms then
-        blame(ends.line, "ends(%s) lies before at(%s) of line %d", seconds(ends.at_ms), seconds(last_at.ms),
-            last_at.line)
+        fail_at_line(ends.line, "ends(%s) lies before at(%s) of line %d", format_seconds(ends.at_ms),
+            format_seconds(last_at.ms), last_at.line)
     elseif ends.at_ms < expected.ms then
-        blame(expected.line, "%s s lies after the end of the scenario at %s s", seconds(expected.ms),
-            seconds(ends.at_ms))
+        fail_at_line(expected.line, "%s s lies after the end of the scenario at %s s", format_seconds(expected.ms),
+            format_seconds(ends.at_ms))
     end
     return ends.at_ms
 end
 
-function words.scenario(...)
-    local name = text(count("scenario", 1, 1, ...), "scenario", "its name", host.text_size)
+function api.scenario(...)
+    local name = check_string(check_args("scenario", 1, 1, ...), "scenario", "its name", host.text_size)
     if made then fail("a file has one scenario: the other is on line %d", made.line) end
-    local handle = item("scenario", { name = name, events = {}, expects = {}, sets = {} })
+    local handle = new_scenario_item("scenario", { name = name, events = {}, expects = {}, sets = {} })
     made = items[handle]
-    return host.word(function(parts)
-        local strange = sorted_names(list(parts, "scenario \"NAME\" { … }"))[1]
+    return host.wrap(function(parts)
+        local named_key = get_sorted_keys(check_list(parts, "scenario \"NAME\" { … }"))[1]
         if made.end_ms then
-            fail("a file has one scenario, and this one has its list already")
-        elseif strange then
-            blame(made.line, "the list of a scenario has no names: '%s' belongs into set", strange)
+            fail("the scenario already has its { … } body, and can't take a second")
+        elseif named_key then
+            fail_at_line(made.line, "a scenario's list can't have named entries: put '%s' into set { … }", named_key)
         end
-        take_all(parts, 0)
-        made.end_ms = end_ms()
+        add_scenario_items(parts, 0)
+        made.end_ms = compute_end_ms()
         return handle
     end)
 end
 
--- ---- What a story sees --------------------------------------------------------------------
--- Nothing that could make two runs differ (no pairs, no random, no addresses), nothing that could
--- catch the end of a budget (no pcall), and no loop of C's that the count of instructions misses.
+-- ---- The environment of a scenario --------------------------------------------------------
+-- The sandbox omits all that could make two runs differ (pairs, random, memory addresses), catch the error of an
+-- exhausted budget (pcall), or loop in C where the instruction count does not apply.
 
-local function only(library, names)
+local function copy_fields(library, names)
     local kept = {}
     for name in string.gmatch(names, "%w+") do kept[name] = library[name] end
     return kept
 end
 
-local function is_plain(value)
+local function is_scalar(value)
     return type(value) == "string" or type(value) == "number" or type(value) == "boolean"
 end
 
-local function shown(value)
-    return (is_plain(value) or value == nil) and tostring(value) or type(value)
+local function format_value(value)
+    return (is_scalar(value) or value == nil) and tostring(value) or type(value)
 end
 
--- `functions` as words. `mistake` is called with the name of one that is not there.
-local function as_words(functions, into, mistake, call)
-    for name, word in pairs(functions) do into[name] = host.word(word) end
-    return setmetatable(into, { __index = function(_, name) mistake(shown(name)) end, __call = call })
+-- Wraps `functions` and stores them in `into`. Reading an unknown name calls `on_unknown` with that name.
+local function export_functions(functions, into, on_unknown, call)
+    for name, fn in pairs(functions) do into[name] = host.wrap(fn) end
+    return setmetatable(into, { __index = function(_, name) on_unknown(format_value(name)) end, __call = call })
 end
 
-local seen = only(_G, "error ipairs select tonumber type")
-seen.tostring = shown
-seen.math = only(math, "abs ceil floor fmod huge max min pi tointeger type")
-seen.table = only(table, "concat insert remove sort unpack")
-seen.string = only(string, "byte char len lower rep reverse sub upper")
-getmetatable("").__index = seen.string
+local env = copy_fields(_G, "error ipairs select tonumber type")
+env.tostring = format_value
+env.math = copy_fields(math, "abs ceil floor fmod huge max min pi tointeger type")
+env.table = copy_fields(table, "concat insert remove sort unpack")
+env.string = copy_fields(string, "byte char len lower rep reverse sub upper")
+getmetatable("").__index = env.string
 
-function seen.string.format(form, ...)
+function env.string.format(form, ...)
     for i = 1, select("#", ...) do
-        if not is_plain((select(i, ...))) then fail("format takes texts, numbers and booleans") end
+        if not is_scalar((select(i, ...))) then fail("string.format takes only strings, numbers and booleans") end
     end
-    if match(string.gsub(shown(form), "%%%%", ""), "%%[-+ #%d.]*p") then fail("format has no %%p here") end
+    if match(string.gsub(format_value(form), "%%%%", ""), "%%[-+ #%d.]*p") then
+        fail("string.format: %%p is not allowed in a scenario")
+    end
     local good, result = pcall(format, form, ...)
     return good and result or fail("%s", result)
 end
 
-seen.alert = as_words(alerts, {}, function(name) unknown("alert", name, { "down", "clear" }) end)
-seen.expect = as_words(expect, {}, function(name) unknown("expectation", name, sorted_names(expect)) end,
-    function() fail("expect what? Write expect.never \"two nodes serve\", expect.active …") end)
+env.alert = export_functions(alerts, {}, function(name) fail_unknown_name("alert", name, { "down", "clear" }) end)
+env.expect = export_functions(expect, {},
+    function(name) fail_unknown_name("expectation", name, get_sorted_keys(expect)) end,
+    function() fail("expect needs a name, as in expect.never \"two nodes serve\" or expect.active …") end)
 
-as_words(words, seen, function(name)
+export_functions(api, env, function(name)
     local others = { "alert", "expect" }
-    for word in pairs(words) do
-        others[#others + 1] = not number_in(fault_names, word) and word or nil
+    for fn in pairs(api) do
+        others[#others + 1] = not find_index(fault_names, fn) and fn or nil
     end
     table.sort(others)
-    unknown("fault", name, { concat(fault_names, ", ") .. "; other words: " .. concat(others, ", ") })
+    fail_unknown_name("fault", name, { concat(fault_names, ", ") .. "; other functions: " .. concat(others, ", ") })
 end)
 
--- What the story has returned, for read.c.
-local function finish(result, last_line)
+-- Checks the value that the scenario file returned, and returns the scenario for read.c.
+local function check_scenario_return_value(result, last_line)
     if not made or items[result] ~= made or not made.end_ms then
-        blame(last_line, "a scenario's file ends with `return scenario \"NAME\" { … }`, this one returns %s",
-            made and not made.end_ms and "a name without its list" or result == nil and "nothing"
-            or "a " .. type_of(result))
+        fail_at_line(last_line, "a scenario's file ends with `return scenario \"NAME\" { … }`, this one returns %s",
+            made and not made.end_ms and "a scenario name without its { … }" or result == nil and "nothing"
+            or "a " .. get_type_name(result))
     end
     return made
 end
 
-return seen, finish
+return env, check_scenario_return_value

@@ -1,47 +1,47 @@
-/* Requests in the timeline: a command that changes something has its line as it is given, a
- * question only where its answer is another than before. */
+/* Adds requests to the timeline. A command that changes state gets an entry when it is sent; a
+ * query gets one only if its result differs from the previous result. */
 #include "base/memory.h"
+#include "base/text.h"
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* Does it change something? Like the fencing token, housekeeping does not count. */
-bool request_trace_changes(const struct world_request *asked)
+/* Returns true if a request changes a node's state; clean-up and fencing token requests don't. */
+bool request_changes_state(const struct world_request *request)
 {
-    if (world_effect(asked) != NULL) {
-        return asked->kind != WORLD_EXEC || !asked->u.exec.housekeeping;
+    if (world_request_get_effect_label(request) != NULL) {
+        return request->kind != WORLD_EXEC || !request->u.exec.housekeeping;
     }
-    switch (asked->kind) {
+    switch (request->kind) {
     case WORLD_EXEC:
-        return asked->acts && asked->u.exec.asks == NULL;
+        return request->acts && request->u.exec.query == NULL;
     case WORLD_ADDRESS:
-        return asked->u.address.op == WORLD_ADDRESS_ADD ||
-               asked->u.address.op == WORLD_ADDRESS_DELETE;
+        return request->u.address.op == WORLD_ADDRESS_ADD ||
+               request->u.address.op == WORLD_ADDRESS_DELETE;
     case WORLD_HTTP:
-        return asked->u.http.asks == NULL && strcmp(asked->u.http.method, "GET") != 0 &&
-               strcmp(asked->u.http.method, "HEAD") != 0;
+        return request->u.http.query == NULL && strcmp(request->u.http.method, "GET") != 0 &&
+               strcmp(request->u.http.method, "HEAD") != 0;
     default:
         return false;
     }
 }
 
-static const char *effect_of(const struct world_request *asked)
+static const char *get_state_change_name(const struct world_request *request)
 {
-    if (world_effect(asked) != NULL) {
-        return world_effect(asked);
+    if (world_request_get_effect_label(request) != NULL) {
+        return world_request_get_effect_label(request);
     }
-    if (asked->kind == WORLD_ADDRESS && asked->u.address.op == WORLD_ADDRESS_ADD) {
+    if (request->kind == WORLD_ADDRESS && request->u.address.op == WORLD_ADDRESS_ADD) {
         return "address.add";
     }
-    if (asked->kind == WORLD_ADDRESS && asked->u.address.op == WORLD_ADDRESS_DELETE) {
+    if (request->kind == WORLD_ADDRESS && request->u.address.op == WORLD_ADDRESS_DELETE) {
         return "address.delete";
     }
     return "";
 }
 
-/* Hooks of notices say nothing that the notice didn't. */
-static bool is_notice(const char *event)
+bool is_notification_event_name(const char *event)
 {
     int i;
 
@@ -53,112 +53,106 @@ static bool is_notice(const char *event)
     return false;
 }
 
-static bool is_reported(const struct world_request *asked)
+static bool is_shown_in_timeline(const struct world_request *request)
 {
-    if (world_asks(asked) != NULL && strncmp(world_asks(asked), "watcher:", 8) == 0) {
-        return request_trace_changes(asked); /* Renewals would fill the timeline. */
+    if (world_request_get_query_label(request) != NULL &&
+        strncmp(world_request_get_query_label(request), "watcher:", 8) == 0) {
+        return request_changes_state(request); /* Lease renewals would fill the timeline. */
     }
-    return asked->kind == WORLD_EXEC || asked->kind == WORLD_ADDRESS ||
-           (asked->kind == WORLD_HOOK && !is_notice(asked->u.hook.event)) ||
-           world_asks(asked) != NULL || request_trace_changes(asked);
+    return request->kind == WORLD_EXEC || request->kind == WORLD_ADDRESS ||
+           (request->kind == WORLD_HOOK && !is_notification_event_name(request->u.hook.event)) ||
+           world_request_get_query_label(request) != NULL || request_changes_state(request);
 }
 
-static void forget(struct run *run, int i)
+static void remove_request(struct run *run, int i)
 {
-    memory_free(run->asking->asked[i].text);
-    memory_free(run->asking->asked[i].items);
-    run->asking->asked[i] = run->asking->asked[--run->asking->n_asked];
+    memory_free(run->tracked->active[i].text);
+    memory_free(run->tracked->active[i].items);
+    run->tracked->active[i] = run->tracked->active[--run->tracked->n_active];
 }
 
-static char *copy_question_text(const char *text)
+void request_trace_on_start(struct run *run, const struct sim_trace *trace)
 {
-    size_t size = strlen(text) + 1;
-
-    return memcpy(memory_zeroed(size, 1), text, size);
-}
-
-void request_trace_begins(struct run *run, const struct sim_trace *trace)
-{
-    const struct world_request *asked = trace->asked;
-    char line[RUN_STRIP_MAX], text[RUN_STRIP_MAX + GROUP_NAME_MAX];
-    struct run_asked *slot;
+    const struct world_request *request = trace->asked;
+    const char *query = world_request_get_query_label(request);
+    char line[RUN_COMMAND_TEXT_MAX], text[RUN_COMMAND_TEXT_MAX + GROUP_NAME_MAX];
+    struct run_request *slot;
     struct run_entry entry = {.node = trace->node, .level = WORLD_INFO};
     char *whole;
 
-    if (!is_reported(asked)) {
+    if (!is_shown_in_timeline(request)) {
         return;
     }
-    if (run->asking->n_asked == RUN_ASKED_MAX) {
-        forget(run, 0); /* its end will not be told */
+    if (run->tracked->n_active == RUN_REQUESTS_MAX) {
+        remove_request(run, 0); /* too many requests: the timeline won't show the oldest's result */
     }
-    slot = &run->asking->asked[run->asking->n_asked++];
+    slot = &run->tracked->active[run->tracked->n_active++];
     memset(slot, 0, sizeof *slot);
     slot->request = trace->request;
-    slot->instance = instance_at(run, trace->place);
+    slot->instance = instance_find_daemon_on_host(run, trace->place);
     slot->node = trace->node;
     slot->entry = -1;
-    slot->kind = request_trace_changes(asked) ? RUN_COMMAND
-                 : asked->kind == WORLD_HOOK  ? RUN_HOOK
-                                              : RUN_QUESTION;
-    if (world_asks(asked) != NULL && strncmp(world_asks(asked), "status:", 7) == 0) {
-        slot->items = copy_question_text(world_asks(asked) + 7);
+    slot->kind = request_changes_state(request) ? RUN_COMMAND
+                 : request->kind == WORLD_HOOK  ? RUN_HOOK
+                                                : RUN_QUERY;
+    if (query != NULL && strncmp(query, "status:", 7) == 0) {
+        memory_replace_string(&slot->items, query + 7);
         snprintf(line, sizeof line, "status");
     } else {
-        command_text_print(asked, line, sizeof line);
+        command_text_format(request, line, sizeof line);
     }
     snprintf(
         text, sizeof text, "%s: %s",
-        trace->node != GROUP_NOBODY && asked->kind != WORLD_HOOK ? run_node_name(run, trace->node)
-        : run->speaker != GROUP_NOBODY                           ? run_node_name(run, run->speaker)
-                                                                 : "controller",
+        trace->node != GROUP_NOBODY && request->kind != WORLD_HOOK ? run_node_name(run, trace->node)
+        : run->reporter != GROUP_NOBODY ? run_node_name(run, run->reporter)
+                                        : "controller",
         line);
-    slot->text = copy_question_text(text);
-    if (slot->kind == RUN_QUESTION) {
-        slot->question = command_text_hash(asked, trace->node);
-        if (world_asks(asked) != NULL) {
-            snprintf(slot->effect, sizeof slot->effect, "%s", world_asks(asked));
+    memory_replace_string(&slot->text, text);
+    if (slot->kind == RUN_QUERY) {
+        slot->query = command_text_hash(request, trace->node);
+        if (query != NULL) {
+            snprintf(slot->effect, sizeof slot->effect, "%s", query);
         }
         return;
     }
     entry.kind = slot->kind;
-    entry.name = asked->kind == WORLD_HOOK ? asked->u.hook.event : effect_of(asked);
-    slot->claims = entry.name[0] != '\0' && slot->kind == RUN_COMMAND;
+    entry.name =
+        request->kind == WORLD_HOOK ? request->u.hook.event : get_state_change_name(request);
+    slot->has_effect = entry.name[0] != '\0' && slot->kind == RUN_COMMAND;
     snprintf(slot->effect, sizeof slot->effect, "%s", entry.name);
-    whole = slot->kind == RUN_COMMAND && run->timeline.keep ? command_text_whole(asked) : NULL;
+    whole =
+        slot->kind == RUN_COMMAND && run->timeline.keep ? command_text_format_full(request) : NULL;
     entry.command = whole;
-    slot->entry = trace_line(run, &entry, "%s", text);
+    slot->entry = trace_add_timeline_entry(run, &entry, "%s", text);
     memory_free(whole);
 }
 
-/* Is it another answer than the last time? Remembers it. */
-static bool is_new(
-    struct run *run, uint64_t question, bool status, const struct world_result *answer)
+/* Caches a read-only command's result. Returns true if it changed, or if all results are shown. */
+static bool cache_result_and_check_changed(
+    struct run *run, uint64_t query, bool status, const struct world_result *answer)
 {
-    struct run_answer *slot = NULL;
-    uint64_t out = 0;
+    struct run_query_result *slot = NULL;
+    uint64_t out = status ? text_hash(0, answer->out) : 0;
     int i;
 
-    for (const char *c = status ? answer->out : ""; *c != '\0'; c++) {
-        out = (out ^ (unsigned char)*c) * 0x100000001b3u;
-    }
-    for (i = 0; i < run->asking->n_answers && slot == NULL; i++) {
-        slot = run->asking->answer[i].question == question ? &run->asking->answer[i] : NULL;
+    for (i = 0; i < run->tracked->n_answers && slot == NULL; i++) {
+        slot = run->tracked->answer[i].query == query ? &run->tracked->answer[i] : NULL;
     }
     if (slot != NULL && slot->outcome == answer->outcome && slot->code == answer->code &&
         slot->out == out) {
-        return run->setup.questions;
+        return run->setup.all_queries;
     }
     if (slot == NULL) {
-        slot = &run->asking->answer[run->asking->next_answer];
-        run->asking->next_answer = (run->asking->next_answer + 1) % RUN_ANSWERS_MAX;
-        run->asking->n_answers += run->asking->n_answers < RUN_ANSWERS_MAX;
+        slot = &run->tracked->answer[run->tracked->next_answer];
+        run->tracked->next_answer = (run->tracked->next_answer + 1) % RUN_QUERIES_MAX;
+        run->tracked->n_answers += run->tracked->n_answers < RUN_QUERIES_MAX;
     }
-    *slot = (struct run_answer){question, answer->outcome, answer->code, out};
+    *slot = (struct run_query_result){query, answer->outcome, answer->code, out};
     return true;
 }
 
-/* "service:db running, address stopped": each item with the state on its line of the output. */
-static void format_status(const char *items, const char *out, char *text, size_t size)
+/* Formats a status check as "service:db running, address stopped"; `out` has a line per item. */
+static void format_resource_states(const char *items, const char *out, char *text, size_t size)
 {
     size_t used = 0;
 
@@ -174,76 +168,76 @@ static void format_status(const char *items, const char *out, char *text, size_t
     }
 }
 
-static void question_ends(
-    struct run *run, const struct run_asked *slot, const struct sim_trace *trace)
+static void trace_query_result(
+    struct run *run, const struct run_request *slot, const struct sim_trace *trace)
 {
-    struct run_entry entry = {.kind = RUN_QUESTION, .node = slot->node, .level = WORLD_INFO};
+    struct run_entry entry = {.kind = RUN_QUERY, .node = slot->node, .level = WORLD_INFO};
     bool yes = trace->answer->outcome == WORLD_OK && slot->effect[0] != '\0';
-    char states[RUN_STRIP_MAX];
+    char states[RUN_COMMAND_TEXT_MAX];
 
-    if (!is_new(run, slot->question, slot->items != NULL, trace->answer)) {
+    if (!cache_result_and_check_changed(run, slot->query, slot->items != NULL, trace->answer)) {
         return;
     }
     entry.outcome = (enum group_outcome)trace->answer->outcome;
     entry.name = slot->effect;
     if (yes && slot->items != NULL) {
-        format_status(slot->items, trace->answer->out, states, sizeof states);
-        trace_line(run, &entry, "%s: %s", slot->text, states);
+        format_resource_states(slot->items, trace->answer->out, states, sizeof states);
+        trace_add_timeline_entry(run, &entry, "%s: %s", slot->text, states);
     } else {
-        trace_line(
+        trace_add_timeline_entry(
             run, &entry, "%s: %s%s", slot->text, yes ? slot->effect : trace->answer->detail,
             yes ? ": yes" : "");
     }
 }
 
-static void command_ends(
-    struct run *run, const struct run_asked *slot, const struct sim_trace *trace)
+static void trace_command_outcome(
+    struct run *run, const struct run_request *slot, const struct sim_trace *trace)
 {
     bool ok = trace->answer->outcome == WORLD_OK;
     bool did = trace->effect != NULL;
     enum group_outcome outcome = (enum group_outcome)trace->answer->outcome;
 
-    if (ok && (did || !slot->claims)) {
+    if (ok && (did || !slot->has_effect)) {
         if (slot->entry >= 0) {
             run->timeline.entry[slot->entry].outcome = outcome;
         }
         return;
     }
-    trace_more(
+    trace_update_timeline_entry(
         run, slot->entry, outcome, "%s: %s%s", slot->text, trace->answer->detail,
         ok    ? ", but nothing was done"
         : did ? ", but it was done"
               : "");
 }
 
-void request_trace_ends(struct run *run, const struct sim_trace *trace)
+void request_trace_on_result(struct run *run, const struct sim_trace *trace)
 {
     int i;
 
-    for (i = 0; i < run->asking->n_asked; i++) {
-        if (run->asking->asked[i].request == trace->request &&
-            run->asking->asked[i].instance == instance_at(run, trace->place)) {
-            if (run->asking->asked[i].kind == RUN_QUESTION) {
-                question_ends(run, &run->asking->asked[i], trace);
+    for (i = 0; i < run->tracked->n_active; i++) {
+        if (run->tracked->active[i].request == trace->request &&
+            run->tracked->active[i].instance == instance_find_daemon_on_host(run, trace->place)) {
+            if (run->tracked->active[i].kind == RUN_QUERY) {
+                trace_query_result(run, &run->tracked->active[i], trace);
             } else {
-                command_ends(run, &run->asking->asked[i], trace);
+                trace_command_outcome(run, &run->tracked->active[i], trace);
             }
-            forget(run, i);
+            remove_request(run, i);
             return;
         }
     }
 }
 
-/* Is a command under way that says it changes this thing? */
-bool request_trace_changing(const struct run *run, int node, const char *thing)
+/* Returns true if an unfinished command is about to change `resource` of `node`. */
+bool has_pending_resource_command(const struct run *run, int node, const char *resource)
 {
-    size_t len = sim_is_address(thing) ? strlen("address") : strlen(thing);
+    size_t len = sim_is_address_resource(resource) ? strlen("address") : strlen(resource);
     int i;
 
-    for (i = 0; i < run->asking->n_asked; i++) {
-        const struct run_asked *slot = &run->asking->asked[i];
+    for (i = 0; i < run->tracked->n_active; i++) {
+        const struct run_request *slot = &run->tracked->active[i];
 
-        if (slot->node == node && slot->claims && strncmp(slot->effect, thing, len) == 0 &&
+        if (slot->node == node && slot->has_effect && strncmp(slot->effect, resource, len) == 0 &&
             slot->effect[len] == '.') {
             return true;
         }
@@ -251,14 +245,14 @@ bool request_trace_changing(const struct run *run, int node, const char *thing)
     return false;
 }
 
-/* Nothing is answered any more to the Baton of this instance; -1: to anybody. */
-void request_trace_forget(struct run *run, int instance)
+/* Forgets the unfinished requests of a daemon, or of all daemons if `instance` is -1. */
+void request_trace_drop_unfinished(struct run *run, int instance)
 {
     int i;
 
-    for (i = run->asking != NULL ? run->asking->n_asked - 1 : -1; i >= 0; i--) {
-        if (instance < 0 || run->asking->asked[i].instance == instance) {
-            forget(run, i);
+    for (i = run->tracked != NULL ? run->tracked->n_active - 1 : -1; i >= 0; i--) {
+        if (instance < 0 || run->tracked->active[i].instance == instance) {
+            remove_request(run, i);
         }
     }
 }

@@ -1,4 +1,4 @@
-/* A scenario in memory, and the words that are the same wherever one is spoken of. */
+/* Frees a scenario, and defines the names and time formats that all scenario code shares. */
 #include "sim/scenario/scenario.h"
 #include "base/memory.h"
 
@@ -6,16 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *const scenario_place_name[SIM_NODE] = {
-    [SIM_CONTROLLER] = "controller", [SIM_CONTROLLER2] = "controller2",
-    [SIM_CLIENT] = "client",         [SIM_GATEWAY] = "gateway",
-    [SIM_SHARE] = "share",           [SIM_STORE] = "store",
-};
-
 const char *const scenario_edit[] = {"", "commands", "names"};
 
 const char *const scenario_never[SCENARIO_NEVERS] = {
-    [SCENARIO_NEVER_TWO_SERVE] = "two nodes serve",
+    [SCENARIO_NEVER_SPLIT_BRAIN] = "two nodes serve",
     [SCENARIO_NEVER_NOBODY] = "nobody serves",
     [SCENARIO_NEVER_MOVE] = "a move",
     [SCENARIO_NEVER_FAILOVER] = "a failover",
@@ -42,8 +36,7 @@ void scenario_free(struct scenario *scenario)
     memory_free(scenario);
 }
 
-/* As short as it is exact: "75", "60.25". */
-const char *scenario_number(int64_t ms, char *text)
+const char *scenario_format_seconds(int64_t ms, char *text)
 {
     int64_t rest = ms % 1000 < 0 ? -(ms % 1000) : ms % 1000;
     int n =
@@ -58,9 +51,9 @@ const char *scenario_number(int64_t ms, char *text)
     return text;
 }
 
-const char *scenario_time(int64_t ms, char *text)
+const char *scenario_format_seconds_with_unit(int64_t ms, char *text)
 {
-    size_t len = strlen(scenario_number(ms, text));
+    size_t len = strlen(scenario_format_seconds(ms, text));
 
     snprintf(text + len, SCENARIO_TIME_MAX - len, " s");
     return text;

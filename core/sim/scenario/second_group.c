@@ -1,25 +1,25 @@
-/* A second group on the same nodes. It is a run of its own with the same policy, and has its own
- * services, addresses, journal and lease. Both runs go by one clock and share the machines: a node
- * that one group fences is off for the other, and a fault of a machine, a link or a daemon strikes
- * both. A start that breaks the invariant in the second group fails the first one's run. */
+/* Simulates a second group on the same nodes, as a separate run with the same policy and its own
+ * services, addresses, journal and lease. Both runs share one clock and the machines: a node that
+ * one group fences is off for the other, and faults of machines, links and daemons affect both. An
+ * unsafe start in the second group fails the first group's run. */
 #include "internal.h"
 
 #include <stdio.h>
 
-#define HEAD_START_MS 30000 /* it has run so long when it is first named, and is settled */
+#define HEAD_START_MS 30000 /* the second group is simulated this long in advance, to settle */
 
-static void copy_news(struct run *run)
+static void copy_timeline_entries(struct run *run)
 {
     const struct sim *other = run->second.run->sim;
     const struct run_entry *entry;
 
-    for (int n = run_entries(run->second.run, &entry); run->second.copied < n;
+    for (int n = run_get_timeline_entries(run->second.run, &entry); run->second.copied < n;
          run->second.copied++) {
         const struct run_entry *one = &entry[run->second.copied];
 
         if (one->kind == RUN_FAULT || one->kind == RUN_OPERATOR || one->kind == RUN_NOTICE ||
             one->kind == RUN_STATE || one->kind == RUN_OUTAGE) {
-            trace_line(
+            trace_add_timeline_entry(
                 run, &(struct run_entry){.kind = RUN_LOG, .node = one->node, .level = one->level},
                 "second group: %s", one->text);
         }
@@ -32,7 +32,8 @@ static void copy_news(struct run *run)
     }
 }
 
-static enum baton_err copy_power(const struct run *from, struct run *to, struct baton_error *error)
+static enum baton_err copy_node_power_states(
+    const struct run *from, struct run *to, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
@@ -43,16 +44,16 @@ static enum baton_err copy_power(const struct run *from, struct run *to, struct 
             .other = SIM_NOWHERE};
 
         if (from->sim->node[i].on != to->sim->node[i].on &&
-            (err = sim_inject(to->sim, &fault, error)) == BATON_OK) {
-            err = instance_follow_machines(to, error);
-            run_look(to);
+            (err = sim_inject_fault(to->sim, &fault, error)) == BATON_OK) {
+            err = instance_sync_daemons_with_power(to, error);
+            run_update_snapshot(to);
         }
     }
     return err;
 }
 
-/* Brings the second group to the time of the first. */
-static enum baton_err catch_up(struct run *run, struct baton_error *error)
+/* Advances the second group to the current time of the first. */
+static enum baton_err advance_second_group(struct run *run, struct baton_error *error)
 {
     enum baton_err err = BATON_OK;
 
@@ -70,40 +71,40 @@ static enum baton_err start_second_group(struct run *run, int node, struct baton
     setup.second = true;
     setup.second_node = node >= 0 ? node : 0;
     setup.seed++;
-    setup.news = NULL;
+    setup.on_record = NULL;
     setup.quiet = !run->texts;
     run->second.ahead_ms = HEAD_START_MS - run->sim->now_ms;
     if ((err = run_new(&setup, &run->second.run, error)) != BATON_OK ||
-        (err = catch_up(run, error)) != BATON_OK) {
+        (err = advance_second_group(run, error)) != BATON_OK) {
         return err;
     }
     run->second.copied = run->second.run->timeline.n_entries;
-    trace_line(
+    trace_add_timeline_entry(
         run, &(struct run_entry){.kind = RUN_LOG, .node = setup.second_node, .level = WORLD_INFO},
         "second group: runs on %s", run_node_name(run, setup.second_node));
-    return copy_power(run, run->second.run, error);
+    return copy_node_power_states(run, run->second.run, error);
 }
 
-enum baton_err second_group_do(
+enum baton_err second_group_run_action(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
     const struct sim_fault *fault = &action->fault;
     int place = fault->place >= SIM_NODE ? fault->place : fault->other;
     struct scenario_action own = *action;
-    enum baton_err err = run->second.run != NULL ? catch_up(run, error)
+    enum baton_err err = run->second.run != NULL ? advance_second_group(run, error)
                                                  : start_second_group(run, place - SIM_NODE, error);
 
     own.second = false;
-    if (err == BATON_OK && (err = run_do(run->second.run, &own, error)) == BATON_OK) {
-        copy_news(run);
-        err = copy_power(run->second.run, run, error);
+    if (err == BATON_OK && (err = run_inject_action(run->second.run, &own, error)) == BATON_OK) {
+        copy_timeline_entries(run);
+        err = copy_node_power_states(run->second.run, run, error);
     }
     return err;
 }
 
-static bool strikes_both(const struct scenario_action *action)
+static bool affects_both_groups(const struct scenario_action *action)
 {
-    enum sim_shape shape = sim_fault_row(action->fault.kind)->shape;
+    enum sim_shape shape = sim_fault_definition(action->fault.kind)->shape;
 
     if (action->kind != SCENARIO_FAULT) {
         return action->kind == SCENARIO_KILL || action->kind == SCENARIO_START ||
@@ -113,7 +114,7 @@ static bool strikes_both(const struct scenario_action *action)
            shape == SIM_SHAPE_LINK_VALUE || shape == SIM_SHAPE_CLOCK || shape == SIM_SHAPE_JOURNAL;
 }
 
-enum baton_err second_group_follow(
+enum baton_err second_group_sync(
     struct run *run, const struct scenario_action *action, struct baton_error *error)
 {
     enum baton_err err;
@@ -121,20 +122,20 @@ enum baton_err second_group_follow(
     if (run->second.run == NULL) {
         return BATON_OK;
     }
-    err = catch_up(run, error);
-    if (err == BATON_OK && action != NULL && strikes_both(action)) {
-        err = run_do(run->second.run, action, error);
+    err = advance_second_group(run, error);
+    if (err == BATON_OK && action != NULL && affects_both_groups(action)) {
+        err = run_inject_action(run->second.run, action, error);
     }
-    err = err == BATON_OK ? copy_power(run, run->second.run, error) : err;
-    copy_news(run);
+    err = err == BATON_OK ? copy_node_power_states(run, run->second.run, error) : err;
+    copy_timeline_entries(run);
     return err;
 }
 
-int64_t second_group_due_ms(const struct run *run)
+int64_t second_group_next_event_ms(const struct run *run)
 {
     const struct run *second = run->second.run;
-    int64_t world_ms = second != NULL ? sim_due_ms(second->sim) : GROUP_NEVER_MS;
-    int64_t action_ms = second != NULL ? inject_due_ms(second) : GROUP_NEVER_MS;
+    int64_t world_ms = second != NULL ? sim_next_event_ms(second->sim) : GROUP_NEVER_MS;
+    int64_t action_ms = second != NULL ? inject_next_action_due_ms(second) : GROUP_NEVER_MS;
     int64_t due_ms = world_ms < action_ms ? world_ms : action_ms;
 
     return due_ms != GROUP_NEVER_MS ? due_ms - run->second.ahead_ms : due_ms;
@@ -144,9 +145,9 @@ enum baton_err second_group_step(struct run *run, struct baton_error *error)
 {
     enum baton_err err;
 
-    run->sim->now_ms = second_group_due_ms(run); /* nothing of the first group is due before */
+    run->sim->now_ms = second_group_next_event_ms(run); /* the first group has no earlier event */
     run->sim->stuck = 0;
-    err = catch_up(run, error);
-    copy_news(run);
-    return err == BATON_OK ? copy_power(run->second.run, run, error) : err;
+    err = advance_second_group(run, error);
+    copy_timeline_entries(run);
+    return err == BATON_OK ? copy_node_power_states(run->second.run, run, error) : err;
 }

@@ -1,40 +1,44 @@
-/* Two controllers that share the group: each has a pool, which says when the group is with it. */
+/* Simulates a pool of two controllers, of which one at a time manages the group. */
 #include "base/memory.h"
 #include "internal.h"
 
-static void on_group_taken(void *arg, int group, bool known, struct group_memory *memory)
+static void on_controller_acquired_group(
+    void *arg, int group, bool known, struct group_memory *memory)
 {
     struct run_instance *instance = arg;
     struct run *run = instance->run;
 
     (void)group;
     if (known) {
-        pool_go_on_from(memory, &instance->memory);
+        pool_keep_highest_record_and_move_id(memory, &instance->memory);
     } else {
         *memory = instance->memory;
         memory->start_record = NULL;
-        memory_set_text(&memory->start_record, instance->memory.start_record);
+        memory_replace_string(&memory->start_record, instance->memory.start_record);
     }
-    run->monitor = (int)(instance - run->instance);
-    run->sim->monitor = instance->place;
-    trace_point(run, RUN_DAEMON, GROUP_NOBODY, true, "a controller takes the group");
-    trace_line(
+    run->current = (int)(instance - run->instance);
+    run->sim->controller_place = instance->place;
+    record_fault_injection_point(
+        run, RUN_DAEMON, GROUP_NOBODY, true, "a controller starts managing the group");
+    trace_add_timeline_entry(
         run, &(struct run_entry){.kind = RUN_DAEMON, .node = GROUP_NOBODY, .level = WORLD_INFO},
-        "%s takes the group", scenario_place_name[instance->place]);
-    instance_watch(instance, pool_world(instance->pool), memory, &run->failed);
+        "%s takes the group", sim_place_name[instance->place]);
+    instance_create_controller(
+        instance, controller_pool_io_interface(instance->pool), memory, &run->failed);
 }
 
-static void on_group_lost(void *arg, int group, const char *why)
+static void on_controller_lost_group(void *arg, int group, const char *why)
 {
     struct run_instance *instance = arg;
     struct run *run = instance->run;
 
     (void)group;
     (void)why;
-    trace_point(run, RUN_DAEMON, GROUP_NOBODY, false, "a controller lets the group go");
+    record_fault_injection_point(
+        run, RUN_DAEMON, GROUP_NOBODY, false, "a controller stops managing the group");
     controller_free(instance->controller);
     instance->controller = NULL;
-    request_trace_forget(run, (int)(instance - run->instance));
+    request_trace_drop_unfinished(run, (int)(instance - run->instance));
 }
 
 static bool is_group_busy(void *arg, int group)
@@ -45,43 +49,46 @@ static bool is_group_busy(void *arg, int group)
     return instance->controller != NULL && controller_is_busy(instance->controller);
 }
 
-/* A controller that is freed has last records, which one that is killed does not send. */
-static uint64_t start_while_alive(
+/* Drops the requests of a killed daemon, such as the last records that controller_free sends. */
+static uint64_t start_request_if_daemon_alive(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct run_instance *instance = (struct run_instance *)world;
 
-    return instance->dies ? 0 : world_start(instance->front.behind, request, done, arg);
+    return instance->being_killed
+               ? 0
+               : world_start_io_request(instance->front.behind, request, done, arg);
 }
 
-void sim_pool_start(struct run_instance *instance)
+void sim_controller_pool_join(struct run_instance *instance)
 {
     const struct run_pool *times = instance->run->setup.pool;
     struct pool_setup setup = {
         .world = &instance->front.world,
-        .self = scenario_place_name[instance->place],
-        .first = scenario_place_name[SIM_CONTROLLER],
+        .self = sim_place_name[instance->place],
+        .first = sim_place_name[SIM_CONTROLLER],
         .ttl_ms = times->ttl_ms,
         .renew_ms = times->renew_ms,
         .stop_ms = times->stop_ms,
         .n_groups = 1,
         .group = &instance->site,
-        .took = on_group_taken,
-        .lost = on_group_lost,
+        .on_acquired = on_controller_acquired_group,
+        .lost = on_controller_lost_group,
         .busy = is_group_busy,
         .arg = instance};
 
-    world_proxy_init(&instance->front, sim_instance_world(instance->run->sim, instance->place));
-    instance->front.ops.start = start_while_alive;
-    instance->dies = false;
-    instance->pool = pool_new(&setup);
+    world_proxy_init(
+        &instance->front, sim_daemon_io_interface(instance->run->sim, instance->place));
+    instance->front.ops.start = start_request_if_daemon_alive;
+    instance->being_killed = false;
+    instance->pool = controller_pool_new(&setup);
 }
 
-void sim_pool_kill(struct run_instance *instance)
+void sim_controller_pool_kill_daemon(struct run_instance *instance)
 {
-    instance->dies = true;
+    instance->being_killed = true;
     controller_free(instance->controller);
-    sim_end_records(instance->run->sim, instance->place);
-    pool_free(instance->pool);
+    sim_abort_pending_journal_writes(instance->run->sim, instance->place);
+    controller_pool_free(instance->pool);
     instance->pool = NULL;
 }

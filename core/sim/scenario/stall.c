@@ -1,26 +1,27 @@
-/* Why nothing moves while nobody serves: what `baton why` would say, in the timeline. */
+/* Adds to the timeline why no failover happens during an outage, as `baton why` would explain. */
+#include "base/text.h"
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define STALL_MS 10000 /* so long nothing is under way: before, a policy may make sure */
+#define STALL_MS 10000 /* outage time before the timeline explains why no failover has begun */
 #define WHY_MAX  16
 
-/* The same for reasons that differ in their numbers only, as "down for 12 s" does. */
-static uint64_t hash_of(const char *text)
+/* Hashes a reason without its numbers, so that "down for 12 s" and "down for 13 s" are equal. */
+static uint64_t hash_no_failover_reason(const char *text)
 {
-    uint64_t hash = 0xcbf29ce484222325u;
+    uint64_t hash = TEXT_HASH;
 
     for (; *text != '\0'; text++) {
         if (strchr("0123456789.", *text) == NULL) {
-            hash = (hash ^ (unsigned char)*text) * 0x100000001b3u; /* FNV-1a */
+            hash = hash_mix(hash, (unsigned char)*text);
         }
     }
     return hash;
 }
 
-static bool is_new(struct stall *stall, uint64_t reason)
+static bool remember_no_failover_reason(struct stall *stall, uint64_t reason)
 {
     int i;
 
@@ -36,36 +37,37 @@ static bool is_new(struct stall *stall, uint64_t reason)
     return true;
 }
 
-static void stall_tell(
-    struct run *run, const struct run_instance *instance, const struct controller_why *why)
+static void report_no_failover_reason(
+    struct run *run, const struct run_instance *instance, const struct controller_verdict *why)
 {
     struct run_entry entry = {
         .kind = RUN_NOTICE, .node = why->node, .level = WORLD_WARNING, .name = "still"};
     bool illegal = why->legal[0] != '\0';
 
-    if (!is_new(&run->stall, hash_of(illegal ? why->legal : why->why))) {
+    if (!remember_no_failover_reason(
+            &run->stall, hash_no_failover_reason(illegal ? why->legal : why->why))) {
         return;
     }
-    run->speaker = instance->node;
-    trace_line(
+    run->reporter = instance->node;
+    trace_add_timeline_entry(
         run, &entry, "nothing moves: %s → %s: %s%s%s", run_node_name(run, why->node),
         fsm_state_name(why->to), why->why, illegal ? "; not allowed now: " : "", why->legal);
-    run->speaker = GROUP_NOBODY;
+    run->reporter = GROUP_NOBODY;
 }
 
-static void tell_reasons(struct run *run, const struct run_instance *instance)
+static void report_no_failover_reasons(struct run *run, const struct run_instance *instance)
 {
-    struct controller_why why[WHY_MAX];
-    int n = controller_why(instance->controller, why, WHY_MAX), i;
+    struct controller_verdict why[WHY_MAX];
+    int n = controller_get_failover_verdicts(instance->controller, why, WHY_MAX), i;
 
     for (i = 0; i < n && i < WHY_MAX; i++) {
         if (why[i].to == FSM_FAILING_OVER) {
-            stall_tell(run, instance, &why[i]);
+            report_no_failover_reason(run, instance, &why[i]);
         }
     }
 }
 
-static bool is_under_way(const struct run *run)
+static bool is_any_daemon_busy(const struct run *run)
 {
     int i;
 
@@ -79,23 +81,24 @@ static bool is_under_way(const struct run *run)
     return false;
 }
 
-void stall_look(struct run *run)
+void explain_stalled_failover(struct run *run)
 {
     int i;
 
     if (!run->texts) {
         return;
     }
-    if (run->moment.client) {
+    if (run->snapshot.client) {
         run->stall.n_reported = 0;
     }
-    if (run->moment.client || is_under_way(run)) {
+    if (run->snapshot.client || is_any_daemon_busy(run)) {
         run->stall.since_ms = run->sim->now_ms;
         return;
     }
     for (i = 0; i < run->n_instances && run->sim->now_ms - run->stall.since_ms >= STALL_MS; i++) {
-        if (run->instance[i].controller != NULL && !sim_hangs(run->sim, run->instance[i].place)) {
-            tell_reasons(run, &run->instance[i]);
+        if (run->instance[i].controller != NULL &&
+            !sim_is_daemon_hung(run->sim, run->instance[i].place)) {
+            report_no_failover_reasons(run, &run->instance[i]);
         }
     }
 }

@@ -1,10 +1,10 @@
-/* Who serves, and for how long nobody or too many did. */
+/* Determines which nodes serve, and accumulates the durations of outages and split brains. */
 #include "internal.h"
 
 #include <string.h>
 
-/* All that it takes is up there; it serves, or does so again when it goes on. */
-static bool has_all(const struct sim *sim, int node)
+/* True if the node has all resources up that serving requires, even if the node hangs. */
+static bool has_serving_resources(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
     bool services = false, address = false, others = false, other_up = false;
@@ -13,20 +13,21 @@ static bool has_all(const struct sim *sim, int node)
     if (!at->on || at->share_cut) {
         return false;
     }
-    for (i = 0; i < at->n_things; i++) {
-        const struct sim_thing *thing = &at->thing[i];
+    for (i = 0; i < at->n_resources; i++) {
+        const struct sim_resource *resource = &at->resource[i];
 
-        if (model_is_service(thing->name)) {
-            if (!thing->up && !edit_model_is_spare(at, thing)) {
+        if (sim_is_service_resource(resource->name)) {
+            if (!resource->up && !edit_model_is_optional_service(at, resource)) {
                 return false;
             }
             services = true;
-        } else if (sim_is_address(thing->name)) {
-            address = address || thing->up;
+        } else if (sim_is_address_resource(resource->name)) {
+            address = address || resource->up;
         }
-        if (!model_is_service(thing->name) && model_moves(sim, thing->name)) {
+        if (!sim_is_service_resource(resource->name) &&
+            model_is_resource_movable(sim, resource->name)) {
             others = true;
-            other_up = other_up || thing->up;
+            other_up = other_up || resource->up;
         }
     }
     if (sim->n_addresses > 0) {
@@ -35,12 +36,12 @@ static bool has_all(const struct sim *sim, int node)
     return others ? other_up : services || address;
 }
 
-bool sim_serves(const struct sim *sim, int node)
+bool sim_is_node_serving(const struct sim *sim, int node)
 {
-    return !sim->node[node].hung && has_all(sim, node);
+    return !sim->node[node].hung && has_serving_resources(sim, node);
 }
 
-int availability_replaced(const struct sim *sim)
+int availability_count_replaced_serving(const struct sim *sim)
 {
     int count = 0;
 
@@ -50,7 +51,7 @@ int availability_replaced(const struct sim *sim)
     return count;
 }
 
-int availability_floating(const struct sim *sim, const struct sim_address *address)
+int availability_find_address_owner(const struct sim *sim, const struct sim_address *address)
 {
     int64_t last_ms = -1;
     int found = GROUP_NOBODY, i, j;
@@ -58,12 +59,12 @@ int availability_floating(const struct sim *sim, const struct sim_address *addre
     for (i = 0; i < sim->n_nodes; i++) {
         const struct sim_node *node = &sim->node[i];
 
-        for (j = 0; node->on && j < node->n_things; j++) {
-            const struct sim_thing *thing = &node->thing[j];
+        for (j = 0; node->on && j < node->n_resources; j++) {
+            const struct sim_resource *resource = &node->resource[j];
 
-            if (thing->up && thing->taken_ms > last_ms &&
-                strcmp(thing->name, address->thing) == 0) {
-                last_ms = thing->taken_ms;
+            if (resource->up && resource->up_since_ms > last_ms &&
+                strcmp(resource->name, address->resource) == 0) {
+                last_ms = resource->up_since_ms;
                 found = i;
             }
         }
@@ -71,47 +72,49 @@ int availability_floating(const struct sim *sim, const struct sim_address *addre
     return found;
 }
 
-int availability_reached(const struct sim *sim, const struct sim_address *address)
+int availability_find_node_at_address(const struct sim *sim, const struct sim_address *address)
 {
-    return address->stolen || address->missed ? GROUP_NOBODY : availability_floating(sim, address);
+    return address->stolen || address->missed ? GROUP_NOBODY
+                                              : availability_find_address_owner(sim, address);
 }
 
-/* Decided by what a link is like, not by the luck of single packets. */
-static bool client_waits(const struct sim *sim, int node)
+/* True if the latency and loss rate of the client's link to the node are acceptable. */
+static bool is_client_link_usable(const struct sim *sim, int node)
 {
-    const struct sim_link *there = &sim->link[SIM_CLIENT][SIM_NODE + node];
-    const struct sim_link *back = &sim->link[SIM_NODE + node][SIM_CLIENT];
+    const struct sim_link *outbound = &sim->link[SIM_CLIENT][SIM_NODE + node];
+    const struct sim_link *inbound = &sim->link[SIM_NODE + node][SIM_CLIENT];
 
-    return there->delay_ms + back->delay_ms <= SIM_CLIENT_PATIENCE_MS &&
-           there->loss <= SIM_CLIENT_LOSS_MAX && back->loss <= SIM_CLIENT_LOSS_MAX;
+    return outbound->delay_ms + inbound->delay_ms <= SIM_CLIENT_TIMEOUT_MS &&
+           outbound->loss <= SIM_CLIENT_LOSS_MAX && inbound->loss <= SIM_CLIENT_LOSS_MAX;
 }
 
-static bool answers_client(const struct sim *sim, int node)
+static bool can_answer_client(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
     int i;
 
-    for (i = 0; i < at->n_things; i++) {
-        if (model_is_service(at->thing[i].name) && (at->thing[i].hung || at->thing[i].broken ||
-                                                    replica_is_suspended(sim, &at->thing[i]))) {
+    for (i = 0; i < at->n_resources; i++) {
+        if (sim_is_service_resource(at->resource[i].name) &&
+            (at->resource[i].hung || at->resource[i].broken ||
+             replica_are_writes_suspended(sim, &at->resource[i]))) {
             return false;
         }
     }
-    return !at->disk_hangs && !at->disk_full && sim_serves(sim, node) &&
-           model_open(sim, SIM_CLIENT, SIM_NODE + node) && client_waits(sim, node);
+    return !at->disk_hangs && !at->disk_full && sim_is_node_serving(sim, node) &&
+           model_is_link_up(sim, SIM_CLIENT, SIM_NODE + node) && is_client_link_usable(sim, node);
 }
 
-static bool client_served(const struct sim *sim)
+static bool is_client_served(const struct sim *sim)
 {
     int i;
 
-    if (availability_replaced(sim) > 0) {
+    if (availability_count_replaced_serving(sim) > 0) {
         return true;
     }
     for (i = 0; i < sim->n_addresses; i++) {
-        int node = availability_reached(sim, &sim->address[i]);
+        int node = availability_find_node_at_address(sim, &sim->address[i]);
 
-        if (node == GROUP_NOBODY || !answers_client(sim, node)) {
+        if (node == GROUP_NOBODY || !can_answer_client(sim, node)) {
             return false;
         }
     }
@@ -119,14 +122,14 @@ static bool client_served(const struct sim *sim)
         return true;
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        if (answers_client(sim, i)) {
+        if (can_answer_client(sim, i)) {
             return true;
         }
     }
     return false;
 }
 
-void sim_account(struct sim *sim)
+void sim_update_availability_counters(struct sim *sim)
 {
     int64_t passed_ms = sim->now_ms - sim->count.since_ms;
     int64_t unserved_ms = sim->now_ms - sim->count.unserved_ms;
@@ -134,14 +137,14 @@ void sim_account(struct sim *sim)
 
     sim->count.since_ms = sim->now_ms;
     for (i = 0; i < sim->n_nodes; i++) {
-        if (sim->inside->sight[i] && !sim_instance_at(sim, i)->killed) {
-            sim->inside->sight_ms[i] += passed_ms;
+        if (sim->inside->observable[i] && !sim_daemon_for_node(sim, i)->killed) {
+            sim->inside->observable_ms[i] += passed_ms;
         }
     }
     if (sim->count.running > 1) {
-        sim->count.two_ms += passed_ms;
-        sim->count.two_woken_ms += sim->inside->two_woken ? passed_ms : 0;
-        sim->count.two_blamed_ms += sim->inside->two_blamed ? passed_ms : 0;
+        sim->count.split_brain_ms += passed_ms;
+        sim->count.split_brain_resumed_ms += sim->inside->split_brain_resumed ? passed_ms : 0;
+        sim->count.split_brain_blamed_ms += sim->inside->split_brain_blamed ? passed_ms : 0;
     }
     if (!sim->count.client) {
         sim->count.outage_ms += passed_ms;
@@ -151,44 +154,46 @@ void sim_account(struct sim *sim)
     }
 }
 
-void sim_account_from(struct sim *sim)
+void sim_reset_outage_counters(struct sim *sim)
 {
-    sim_account(sim);
+    sim_update_availability_counters(sim);
     sim->count.outage_ms = sim->count.outage_longest_ms = 0;
     sim->count.unserved_ms = sim->now_ms;
 }
 
-/* ---- Who is to blame ------------------------------------------------------------------------ */
+/* ---- Attributing a split brain to its cause ---- */
 
-/* Among peers one that is down can't see what is done on its node, and nobody else does. */
-static bool is_away(const struct sim *sim, const struct sim_instance *instance)
+/* True if the daemon can't observe its nodes. In peer mode that includes a killed daemon, because
+ * no other daemon watches its node. */
+static bool is_daemon_unavailable(const struct sim *sim, const struct sim_instance *instance)
 {
-    return sim_instance_waits(instance) || (sim->peers && instance->killed);
+    return sim_daemon_is_suspended(instance) || (sim->peers && instance->killed);
 }
 
-int64_t availability_outside_ms(const struct sim *sim, int node)
+int64_t availability_unnoticed_start_age_ms(const struct sim *sim, int node)
 {
     const struct sim_inside *inside = sim->inside;
     int64_t ago_ms = -1;
 
-    if (inside->cause[node] == SERVE_BY_HAND) {
-        ago_ms = (is_away(sim, sim_instance_at(sim, node)) ? sim_instance_at(sim, node)->away_ms
-                                                           : sim->now_ms) -
+    if (inside->cause[node] == SERVE_BY_MANUAL_START) {
+        ago_ms = (is_daemon_unavailable(sim, sim_daemon_for_node(sim, node))
+                      ? sim_daemon_for_node(sim, node)->away_ms
+                      : sim->now_ms) -
                  inside->cause_ms[node];
         ago_ms = ago_ms > 0 ? ago_ms : 0;
     } else if (inside->cause[node] == SERVE_BY_START && inside->several) {
-        ago_ms = inside->sight_ms[node];
+        ago_ms = inside->observable_ms[node];
     }
-    return ago_ms <= SIM_HAND_MS ? ago_ms : -1;
+    return ago_ms <= SIM_NOTICE_MS ? ago_ms : -1;
 }
 
-void availability_wakes(struct sim *sim, const struct sim_instance *instance)
+void availability_discount_daemon_pause(struct sim *sim, const struct sim_instance *instance)
 {
     struct sim_inside *inside = sim->inside;
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        if (sim_instance_at(sim, i) != instance) {
+        if (sim_daemon_for_node(sim, i) != instance) {
             continue;
         }
         if (inside->cause_ms[i] < instance->away_ms) {
@@ -199,145 +204,146 @@ void availability_wakes(struct sim *sim, const struct sim_instance *instance)
     }
 }
 
-/* `late` has all that it takes by now, by this, and `early` had it before: is that a command's
- * doing? Not where a hand, or the start, had just brought up the other one: whoever gives
- * commands had no time to see that. */
-static bool is_blamed(const struct sim *sim, enum serve_cause late, int early)
+/* True if Baton is to blame when a node begins to serve for the reason `late` while the node
+ * `early` already serves. Baton is not to blame if `early` was started by a person, or served at
+ * the start, too recently for the daemon to notice. */
+static bool is_split_brain_caused_by_baton(const struct sim *sim, enum serve_cause late, int early)
 {
-    switch (late) {
-    case SERVE_BY_COMMAND:
-        return availability_outside_ms(sim, early) < 0;
-    case SERVE_BY_FAULT: /* something that was left comes back */
-        return sim->inside->cause[early] == SERVE_BY_COMMAND;
-    case SERVE_BY_START:
-    case SERVE_BY_HAND:
-        break;
+    if (late == SERVE_BY_COMMAND) {
+        return availability_unnoticed_start_age_ms(sim, early) < 0;
     }
-    return false;
+    /* After a fault, a resource that Baton failed to stop runs again. */
+    return late == SERVE_BY_FAULT && sim->inside->cause[early] == SERVE_BY_COMMAND;
 }
 
-/* It goes on, or will, after its guardian was due. */
-static bool woken(const struct sim *sim, int node)
+/* True if a hung node has resumed, or will resume, after its guardian had to stop the service. */
+static bool hung_past_guardian_deadline(const struct sim *sim, int node)
 {
-    return sim_guardian_overdue(sim, node) || sim->inside->guard[node].woken;
+    return sim_guardian_is_past_deadline(sim, node) || sim->inside->guard[node].resumed_late;
 }
 
-/* A service that comes up on a node that has just woken up, by itself or by a command that was
- * under way, is no more to be stopped in time than one that was up all along. */
-static uint8_t blame(const struct sim *sim, enum serve_cause cause, int late, int early)
+/* Returns the enum serve_blame for two serving nodes. A service that comes up on a node which has
+ * just resumed, by itself or by a pending command, can't be stopped any sooner than one that was
+ * already running, and is excused in the same way. */
+static uint8_t assign_split_brain_blame(
+    const struct sim *sim, enum serve_cause cause, int late, int early)
 {
-    if (!sim->inside->had_all[early] || sim->node[early].unheard || !is_blamed(sim, cause, early)) {
+    if (!sim->inside->had_resources[early] || sim->node[early].arp_reply_lost ||
+        !is_split_brain_caused_by_baton(sim, cause, early)) {
         return BLAME_NONE;
     }
-    if (woken(sim, late) || (cause == SERVE_BY_COMMAND && woken(sim, early))) {
-        return BLAME_UNLESS_WOKEN;
+    if (hung_past_guardian_deadline(sim, late) ||
+        (cause == SERVE_BY_COMMAND && hung_past_guardian_deadline(sim, early))) {
+        return BLAME_UNLESS_RESUMED;
     }
     return BLAME_ALWAYS;
 }
 
-/* By what does each node have all that it takes, and may it beside each other one? That is
- * settled here for as long as both have it: what one comes to by another command is new. */
-static void keep_causes(struct sim *sim, enum serve_cause cause)
+/* Records why each node began to serve, and who is to blame for a split brain with each other node.
+ * The blame stays fixed for as long as both nodes keep their resources. */
+static void record_why_nodes_began_serving(struct sim *sim, enum serve_cause cause)
 {
     struct sim_inside *inside = sim->inside;
     int i, j;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        bool has = has_all(sim, i);
+        bool has = has_serving_resources(sim, i);
 
-        if (has && !inside->had_all[i]) {
+        if (has && !inside->had_resources[i]) {
             for (j = 0; j < sim->n_nodes; j++) {
-                inside->blamed[i][j] = inside->blamed[j][i] = blame(sim, cause, i, j);
+                inside->blamed[i][j] = inside->blamed[j][i] =
+                    assign_split_brain_blame(sim, cause, i, j);
             }
-            inside->blamed[i][i] = cause == SERVE_BY_COMMAND && availability_replaced(sim) > 0
-                                       ? BLAME_ALWAYS
-                                       : BLAME_NONE;
+            inside->blamed[i][i] =
+                cause == SERVE_BY_COMMAND && availability_count_replaced_serving(sim) > 0
+                    ? BLAME_ALWAYS
+                    : BLAME_NONE;
             inside->cause[i] = cause;
             inside->cause_ms[i] = sim->now_ms;
         }
-        inside->had_all[i] = has;
+        inside->had_resources[i] = has;
     }
 }
 
-/* Of those that serve now. */
-static void keep_blame(struct sim *sim)
+/* Decides whether Baton is to blame for the current split brain, from the nodes that serve now. */
+static void classify_split_brain(struct sim *sim)
 {
     struct sim_inside *inside = sim->inside;
     int i, j;
 
-    inside->two_blamed = inside->two_woken = false;
+    inside->split_brain_blamed = inside->split_brain_resumed = false;
     for (i = 0; i < sim->n_nodes; i++) {
-        if (inside->blamed[i][i] != BLAME_NONE && sim_serves(sim, i) &&
-            availability_replaced(sim) > 0) {
-            inside->two_blamed = true; /* it was started beside a machine that has lost its name */
+        if (inside->blamed[i][i] != BLAME_NONE && sim_is_node_serving(sim, i) &&
+            availability_count_replaced_serving(sim) > 0) {
+            inside->split_brain_blamed = true; /* a replaced machine still serves too */
         }
         for (j = 0; j < i; j++) {
-            if (inside->blamed[i][j] == BLAME_NONE || !sim_serves(sim, i) || !sim_serves(sim, j)) {
+            if (inside->blamed[i][j] == BLAME_NONE || !sim_is_node_serving(sim, i) ||
+                !sim_is_node_serving(sim, j)) {
                 continue;
             }
-            if (inside->blamed[i][j] == BLAME_UNLESS_WOKEN &&
-                (inside->guard[i].woken || inside->guard[j].woken)) {
-                inside->two_woken = true;
+            if (inside->blamed[i][j] == BLAME_UNLESS_RESUMED &&
+                (inside->guard[i].resumed_late || inside->guard[j].resumed_late)) {
+                inside->split_brain_resumed = true;
             } else {
-                inside->two_blamed = true;
+                inside->split_brain_blamed = true;
             }
         }
     }
 }
 
-static void keep_sight(struct sim *sim)
+static void update_node_reachability(struct sim *sim)
 {
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        const struct sim_instance *instance = sim_instance_at(sim, i);
+        const struct sim_instance *instance = sim_daemon_for_node(sim, i);
 
-        sim->inside->sight[i] = !sim_instance_waits(instance) &&
-                                !model_is_silent(sim, SIM_NODE + i) &&
-                                model_open(sim, sim_instance_place(instance), SIM_NODE + i);
+        sim->inside->observable[i] =
+            !sim_daemon_is_suspended(instance) && !model_is_host_unresponsive(sim, SIM_NODE + i) &&
+            model_is_link_up(sim, sim_daemon_get_host(instance), SIM_NODE + i);
     }
 }
 
-void availability_count(struct sim *sim, enum serve_cause cause)
+void availability_update(struct sim *sim, enum serve_cause cause)
 {
     struct sim_inside *inside = sim->inside;
     bool client, changed;
-    int running = availability_replaced(sim), i;
+    int running = availability_count_replaced_serving(sim), i;
 
-    replica_update(sim);
-    client = client_served(sim);
-    sim_account(sim);
-    lifecycle_update(sim);
-    keep_causes(sim, cause);
+    replica_update_drbd_connections(sim);
+    client = is_client_served(sim);
+    sim_update_availability_counters(sim);
+    lifecycle_recompute_next_due(sim);
+    record_why_nodes_began_serving(sim, cause);
     changed = client != sim->count.client;
     for (i = 0; i < sim->n_nodes; i++) {
-        bool serves = sim_serves(sim, i);
+        bool serves = sim_is_node_serving(sim, i);
 
         running += serves;
         changed = changed || serves != inside->running_known[i];
         inside->running_known[i] = serves;
     }
     if (running > 1) {
-        keep_blame(sim);
+        classify_split_brain(sim);
     } else {
-        inside->two_blamed = inside->two_woken = false;
+        inside->split_brain_blamed = inside->split_brain_resumed = false;
     }
-    if (inside->two_blamed && sim->count.two_first_ms < 0) {
-        sim->count.two_first_ms = sim->now_ms;
+    if (inside->split_brain_blamed && sim->count.split_brain_first_ms < 0) {
+        sim->count.split_brain_first_ms = sim->now_ms;
     }
-    keep_sight(sim);
+    update_node_reachability(sim);
     if (!client && sim->count.client) {
         sim->count.unserved_ms = sim->now_ms;
     }
     sim->count.running = running;
     sim->count.client = client;
-    if (changed && sim->on_trace != NULL) {
-        sim->on_trace(
-            sim->on_trace_arg, &(struct sim_trace){.kind = SIM_TRACE_SERVED, .node = GROUP_NOBODY});
+    if (changed) {
+        sim_emit_trace(sim, &(struct sim_trace){.kind = SIM_TRACE_SERVED, .node = GROUP_NOBODY});
     }
 }
 
-void sim_changed(struct sim *sim)
+void sim_recompute_availability(struct sim *sim)
 {
-    availability_count(sim, SERVE_BY_START);
+    availability_update(sim, SERVE_BY_START);
 }

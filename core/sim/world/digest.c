@@ -1,4 +1,5 @@
-/* A hash of all that decides how the world goes on. Times count from now. */
+/* Hashes all state that determines the world's future. Times are relative to the current time. */
+#include "base/text.h"
 #include "internal.h"
 
 #include <string.h>
@@ -14,10 +15,7 @@ uint64_t digest_mix(uint64_t hash, uint64_t value)
 
 uint64_t digest_mix_text(uint64_t hash, const char *text)
 {
-    for (; *text != '\0'; text++) {
-        hash = (hash ^ (unsigned char)*text) * 0x100000001b3u;
-    }
-    return digest_mix(hash, 1);
+    return digest_mix(text_hash(hash, text), 1);
 }
 
 uint64_t digest_mix_double(uint64_t hash, double value)
@@ -28,62 +26,64 @@ uint64_t digest_mix_double(uint64_t hash, double value)
     return digest_mix(hash, bits);
 }
 
-static uint64_t mix_clock(uint64_t hash, const struct sim *sim, int node, double drift_ppm)
+static uint64_t hash_clock(uint64_t hash, const struct sim *sim, int node, double drift_ppm)
 {
     int64_t ahead_ms = model_wall_ms(sim, node) - SIM_WALL_MS - sim->now_ms;
 
     return digest_mix_double(digest_mix(hash, (uint64_t)ahead_ms), drift_ppm);
 }
 
-/* What will be said of an overlap is decided by it. */
-static uint64_t mix_cause(uint64_t hash, const struct sim *sim, int node)
+/* Hashes why the node serves, because that decides the blame for a later split brain. */
+static uint64_t hash_why_node_serves(uint64_t hash, const struct sim *sim, int node)
 {
     const struct sim_inside *inside = sim->inside;
-    int64_t ago_ms = availability_outside_ms(sim, node);
+    int64_t ago_ms = availability_unnoticed_start_age_ms(sim, node);
     int i;
 
     hash = digest_mix(
         hash, ago_ms >= 0 ? (uint64_t)ago_ms << 2 | 2 : inside->cause[node] == SERVE_BY_COMMAND);
     for (i = 0; i < node; i++) {
-        if (inside->blamed[node][i] && inside->had_all[node] && inside->had_all[i]) {
+        if (inside->blamed[node][i] && inside->had_resources[node] && inside->had_resources[i]) {
             hash = digest_mix(
-                hash, ((uint64_t)i + 1) | (uint64_t)(inside->blamed[node][i] == BLAME_UNLESS_WOKEN)
-                                              << 8);
+                hash, ((uint64_t)i + 1) |
+                          (uint64_t)(inside->blamed[node][i] == BLAME_UNLESS_RESUMED) << 8);
         }
     }
     return hash;
 }
 
-static uint64_t mix_lifecycle(uint64_t hash, const struct sim *sim, const struct sim_thing *thing)
+static uint64_t hash_resource_lifecycle(
+    uint64_t hash, const struct sim *sim, const struct sim_resource *resource)
 {
     hash = digest_mix(
-        hash, (uint64_t)thing->job << 8 | (uint64_t)thing->hand << 16 |
-                  (uint64_t)thing->auto_restart << 19 | (uint64_t)thing->was_up << 20 |
-                  (uint64_t)thing->copy << 24 |
-                  (uint64_t)(thing->orphaned | thing->outside << 1 | thing->survives_stop << 2 |
-                             thing->survives_kill << 3 | thing->loops << 4));
-    if (thing->job != SIM_JOB_NONE) {
-        hash = digest_mix(hash, (uint64_t)(thing->job_ms - sim->now_ms));
+        hash,
+        (uint64_t)resource->job << 8 | (uint64_t)resource->manual << 16 |
+            (uint64_t)resource->auto_restart << 19 | (uint64_t)resource->was_up << 20 |
+            (uint64_t)resource->copy << 24 |
+            (uint64_t)(resource->orphaned | resource->outside << 1 | resource->survives_stop << 2 |
+                       resource->survives_kill << 3 | resource->loops << 4));
+    if (resource->job != SIM_JOB_NONE) {
+        hash = digest_mix(hash, (uint64_t)(resource->job_ms - sim->now_ms));
     }
-    if ((thing->start_ms | thing->stop_ms | thing->queue_ms) != 0) {
-        hash = digest_mix(hash, (uint64_t)thing->start_ms << 32 | (uint64_t)thing->stop_ms);
-        hash = digest_mix(hash, (uint64_t)thing->queue_ms);
+    if ((resource->start_ms | resource->stop_ms | resource->queue_ms) != 0) {
+        hash = digest_mix(hash, (uint64_t)resource->start_ms << 32 | (uint64_t)resource->stop_ms);
+        hash = digest_mix(hash, (uint64_t)resource->queue_ms);
     }
     return hash;
 }
 
-/* Things by their names, in whatever order they were named first. */
-static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
+/* Hashes a node. The result does not depend on the order in which its resources were created. */
+static uint64_t hash_node(uint64_t hash, const struct sim *sim, int at)
 {
     const struct sim_node *node = &sim->node[at];
-    uint64_t things = 0;
+    uint64_t resources = 0;
     int i;
 
     hash = digest_mix(
         hash, (uint64_t)(node->on | node->hung << 1 | node->disk_hangs << 8 | node->locked << 9 |
                          node->disk_full << 10 | node->delays_writes << 11 | node->dirty << 12 |
                          node->excused << 13 | node->stopped_at_shutdown << 14 |
-                         node->reboots << 15 | node->share_cut << 16 | node->unheard << 17) |
+                         node->reboots << 15 | node->share_cut << 16 | node->arp_reply_lost << 17) |
                   (uint64_t)node->share << 2);
     if (node->shuts_down || node->reboots) {
         hash = digest_mix(
@@ -92,21 +92,22 @@ static uint64_t mix_node(uint64_t hash, const struct sim *sim, int at)
     if (node->old.exists) {
         hash = digest_mix(hash, 2 | (uint64_t)node->old.serves);
     }
-    hash = mix_clock(hash, sim, at, node->drift_ppm);
-    hash = watcher_mix(mix_cause(hash, sim, at), sim, at);
-    for (i = 0; i < node->n_things; i++) {
-        const struct sim_thing *thing = &node->thing[i];
+    hash = hash_clock(hash, sim, at, node->drift_ppm);
+    hash = self_fencing_hash_state(hash_why_node_serves(hash, sim, at), sim, at);
+    for (i = 0; i < node->n_resources; i++) {
+        const struct sim_resource *resource = &node->resource[i];
 
-        things += digest_mix(
-            mix_lifecycle(digest_mix_text(2 + (uint64_t)thing->version, thing->name), sim, thing),
-            (uint64_t)(thing->up | thing->hung << 1 | thing->crashed << 2 | thing->keeps_up << 3 |
-                       thing->keeps_down << 4 | thing->slow << 5 | thing->broken << 6 |
-                       thing->jammed << 7));
+        resources += digest_mix(
+            hash_resource_lifecycle(
+                digest_mix_text(2 + (uint64_t)resource->version, resource->name), sim, resource),
+            (uint64_t)(resource->up | resource->hung << 1 | resource->crashed << 2 |
+                       resource->keeps_up << 3 | resource->keeps_down << 4 | resource->slow << 5 |
+                       resource->broken << 6 | resource->jammed << 7));
     }
-    return digest_mix(hash, things);
+    return digest_mix(hash, resources);
 }
 
-static uint64_t mix_links(uint64_t hash, const struct sim *sim, bool *lossy)
+static uint64_t hash_network_links(uint64_t hash, const struct sim *sim, bool *lossy)
 {
     int from, to;
 
@@ -124,7 +125,7 @@ static uint64_t mix_links(uint64_t hash, const struct sim *sim, bool *lossy)
     return hash;
 }
 
-static uint64_t mix_injected_faults(uint64_t hash, const struct sim *sim)
+static uint64_t hash_injected_faults(uint64_t hash, const struct sim *sim)
 {
     int i;
 
@@ -144,38 +145,39 @@ static uint64_t hash_event(const struct sim *sim, const struct event *event)
         3, event->kind | (uint64_t)event->phase << 8 | (uint64_t)event->op << 16 |
                (uint64_t)event->injected << 24);
 
-    if (event->phase == PHASE_WAITS && event->holds) { /* since when is all the same */
+    /* how long a probe's connection has been open does not affect the hash */
+    if (event->phase == PHASE_WAIT && event->keeps_open) {
         return digest_mix(
-            event->more != NULL ? digest_mix_text(hash, event->more->words) : hash,
+            event->payload != NULL ? digest_mix_text(hash, event->payload->action) : hash,
             (uint64_t)event->value << 16 | (uint64_t)event->instance << 8 | (uint64_t)event->node);
     }
     hash = digest_mix(hash, (uint64_t)(event->at_ms - sim->now_ms));
     hash = digest_mix(hash, (uint64_t)event->instance << 48 | (uint64_t)(event->late_ms));
     hash = digest_mix(
         hash, (uint64_t)(event->node + 1) | (uint64_t)(event->to + 1) << 8 |
-                  (uint64_t)event->effect << 16 | (uint64_t)event->held << 17 |
+                  (uint64_t)event->effect << 16 | (uint64_t)event->deferred << 17 |
                   (uint64_t)event->parked << 18 | (uint64_t)event->lost << 19 |
                   (uint64_t)event->applied << 20 | (uint64_t)(event->u.done != NULL) << 21);
     if (event->kind != EVENT_SLEEP && event->kind != EVENT_RECORD) {
         hash = digest_mix(hash, (uint64_t)(event->deadline_ms - sim->now_ms));
     }
-    if (order_is_void(sim, event)) {
+    if (exec_is_command_stale(sim, event)) {
         hash = digest_mix(hash, 1);
     }
-    if (event->phase == PHASE_ANSWERS || event->kind == EVENT_PROBE) {
+    if (event->phase == PHASE_RESPOND || event->kind == EVENT_PROBE) {
         hash = digest_mix(hash, (uint64_t)event->end << 16 | (uint16_t)event->code);
     }
     if (event->kind >= EVENT_STORE) {
-        hash = peers_digest_mix_event(hash, sim, event);
+        hash = hash_peer_mode_request(hash, sim, event);
     }
-    if (event->more != NULL && event->more->out != NULL) {
-        hash = digest_mix_text(hash, event->more->out);
+    if (event->payload != NULL && event->payload->out != NULL) {
+        hash = digest_mix_text(hash, event->payload->out);
     }
-    return event->more != NULL ? digest_mix_text(hash, event->more->words) : hash;
+    return event->payload != NULL ? digest_mix_text(hash, event->payload->action) : hash;
 }
 
-/* Whom the floating address leads to is decided by who took it last. */
-uint64_t sim_digest(const struct sim *sim)
+/* For each floating address, the hash includes only the node that added it last, not the times. */
+uint64_t sim_hash_state(const struct sim *sim)
 {
     const struct sim_instance *controller = &sim->instance[0];
     uint64_t hash = 4, events = 0;
@@ -183,16 +185,16 @@ uint64_t sim_digest(const struct sim *sim)
     int i;
 
     for (i = 0; i < sim->n_nodes; i++) {
-        hash = mix_node(hash, sim, i);
+        hash = hash_node(hash, sim, i);
     }
-    hash = mix_links(hash, sim, &lossy);
-    hash = mix_injected_faults(hash, sim);
-    hash = mix_clock(hash, sim, GROUP_NOBODY, sim->drift_ppm);
+    hash = hash_network_links(hash, sim, &lossy);
+    hash = hash_injected_faults(hash, sim);
+    hash = hash_clock(hash, sim, GROUP_NOBODY, sim->drift_ppm);
     for (i = 0; i < sim->n_addresses; i++) {
         const struct sim_address *address = &sim->address[i];
 
         hash = digest_mix(
-            hash, (uint64_t)(availability_floating(sim, address) + 1) |
+            hash, (uint64_t)(availability_find_address_owner(sim, address) + 1) |
                       (uint64_t)address->stolen << 8 | (uint64_t)address->will_miss << 9 |
                       (uint64_t)address->missed << 10);
     }
@@ -203,9 +205,10 @@ uint64_t sim_digest(const struct sim *sim)
     if (sim->shared) {
         const struct sim_instance *second = &sim->instance[SIM_INSTANCES - 1];
 
-        hash = digest_mix(hash, (uint64_t)sim->monitor << 2 | second->hung << 1 | second->killed);
+        hash = digest_mix(
+            hash, (uint64_t)sim->controller_place << 2 | second->hung << 1 | second->killed);
     }
-    hash = peers_digest_mix(hash, sim);
+    hash = hash_etcd_guardians_and_tokens(hash, sim);
     if (lossy) {
         hash = digest_mix(hash, sim->inside->loss_state);
     }

@@ -1,55 +1,59 @@
-/* What an edited configuration means for the things of a node.
+/* Models the effect of a configuration edit on the resources of a node.
  *
- * After an edit, a request names its thing with the version of its commands: "service:db#2". It
- * neither sees nor stops an instance that the commands of another version have started. */
+ * After an edit, a request names its resource with the version of its commands: "service:db#2".
+ * Such a request neither sees nor stops an instance that the commands of another version have
+ * started. */
 #include "internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-int edit_model_cut_version(char *words)
+int edit_model_strip_version_suffix(char *action)
 {
-    char *mark = strchr(words, '#'), *end;
+    char *suffix = strchr(action, '#'), *end;
     int version;
 
-    if (mark == NULL) {
+    if (suffix == NULL) {
         return 0;
     }
-    version = (int)strtol(mark + 1, &end, 10);
-    memmove(mark, end, strlen(end) + 1);
+    version = (int)strtol(suffix + 1, &end, 10);
+    memmove(suffix, end, strlen(end) + 1);
     return version;
 }
 
-bool edit_model_hides(const struct sim_thing *thing, int version)
+bool edit_model_is_other_version(const struct sim_resource *resource, int version)
 {
-    return !sim_is_stopped(thing) && thing->version != SIM_ANY_VERSION && thing->version != version;
+    return !sim_is_resource_stopped(resource) && resource->version != SIM_ANY_VERSION &&
+           resource->version != version;
 }
 
-void sim_edit_commands(struct sim *sim)
+void sim_mark_config_edited(struct sim *sim)
 {
     sim->inside->edited = true;
     for (int node = 0; node < sim->n_nodes; node++) {
-        for (int i = 0; i < sim->node[node].n_things; i++) {
-            struct sim_thing *thing = &sim->node[node].thing[i];
+        for (int i = 0; i < sim->node[node].n_resources; i++) {
+            struct sim_resource *resource = &sim->node[node].resource[i];
 
-            thing->version = sim_is_stopped(thing) ? SIM_ANY_VERSION : thing->version;
+            resource->version =
+                sim_is_resource_stopped(resource) ? SIM_ANY_VERSION : resource->version;
         }
     }
 }
 
-static void mark_optional(struct sim *sim, const char *name)
+static void mark_resource_optional(struct sim *sim, const char *name)
 {
     for (int node = 0; node < sim->n_nodes; node++) {
-        struct sim_thing *thing = sim_thing(&sim->node[node], name);
+        struct sim_resource *resource = sim_node_find_or_add_resource(&sim->node[node], name);
 
-        if (thing != NULL) {
-            thing->optional = true;
+        if (resource != NULL) {
+            resource->optional = true;
         }
     }
 }
 
-void sim_edit_resources(struct sim *sim, const struct sim_resource *resource, int count)
+void sim_apply_edited_resource_list(
+    struct sim *sim, const struct sim_declaration *declaration, int count)
 {
     struct sim_inside *inside = sim->inside;
     bool kept[SIM_MOVES_MAX] = {false};
@@ -57,28 +61,29 @@ void sim_edit_resources(struct sim *sim, const struct sim_resource *resource, in
     for (int i = 0; i < count; i++) {
         char name[SIM_NAME_MAX];
 
-        snprintf(name, sizeof name, "%s", resource[i].thing);
-        edit_model_cut_version(name);
-        for (int j = 0; j < inside->n_resources; j++) {
-            kept[j] = kept[j] || strcmp(inside->resource[j].thing, name) == 0;
+        snprintf(name, sizeof name, "%s", declaration[i].name);
+        edit_model_strip_version_suffix(name);
+        for (int j = 0; j < inside->n_declarations; j++) {
+            kept[j] = kept[j] || strcmp(inside->declaration[j].name, name) == 0;
         }
-        if (!model_moves(sim, name) && inside->n_moves < SIM_MOVES_MAX) {
+        if (!model_is_resource_movable(sim, name) && inside->n_moves < SIM_MOVES_MAX) {
             memcpy(inside->moves[inside->n_moves++], name, sizeof name);
-            sim_declare_resource(sim, name, resource[i].port, resource[i].exclusive);
+            sim_declare_resource(sim, name, declaration[i].port, declaration[i].exclusive);
         }
     }
-    for (int j = 0; j < inside->n_resources; j++) {
-        if (!kept[j]) { /* added or removed */
-            mark_optional(sim, inside->resource[j].thing);
+    for (int j = 0; j < inside->n_declarations; j++) {
+        if (!kept[j]) { /* the configuration edit has added or removed this resource */
+            mark_resource_optional(sim, inside->declaration[j].name);
         }
     }
-    sim_changed(sim);
+    sim_recompute_availability(sim);
 }
 
-bool edit_model_is_spare(const struct sim_node *node, const struct sim_thing *thing)
+bool edit_model_is_optional_service(
+    const struct sim_node *node, const struct sim_resource *resource)
 {
-    for (int i = 0; thing->optional && !thing->up && i < node->n_things; i++) {
-        if (node->thing[i].up && model_is_service(node->thing[i].name)) {
+    for (int i = 0; resource->optional && !resource->up && i < node->n_resources; i++) {
+        if (node->resource[i].up && sim_is_service_resource(node->resource[i].name)) {
             return true;
         }
     }

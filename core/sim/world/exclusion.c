@@ -1,65 +1,64 @@
 /* The invariant of every run: Baton never starts a resource while an exclusive resource of the
  * group is not stopped on another node, or while that node can still write.
  *
- * Baton is not blamed for what it can't know or prevent:
+ * Baton is not blamed for conditions that it can't detect or prevent:
  * - a resource that a person started, until a status check of that resource has been answered;
  * - a node that a fence or a person has wrongly reported as stopped;
- * - the addresses of a node that its neighbours have not heard, if a fence relies on that;
+ * - the addresses of a node whose ARP replies were lost, if a fence relies on ARP;
  * - a node that is suspended beyond its lease;
- * - among peers, a node on which the guardian has failed and no watchdog is configured. */
+ * - in peer mode, a node on which the guardian has failed and no watchdog is configured. */
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-void exclusion_start_by_hand(struct sim_thing *thing)
-{
-    thing->hand = SIM_HAND_UNSEEN;
-}
-
-void exclusion_report(struct sim *sim, int node, const uint8_t *things)
+void exclusion_mark_manual_start_seen(struct sim *sim, int node, const uint8_t *resources)
 {
     struct sim_node *at = &sim->node[node];
 
-    for (int i = 0; i < at->n_things; i++) {
-        if (things[i / 8] & 1u << i % 8 && at->thing[i].hand == SIM_HAND_UNSEEN) {
-            at->thing[i].hand = SIM_HAND_SEEN;
-            at->thing[i].seen_ms = sim->now_ms;
+    for (int i = 0; i < at->n_resources; i++) {
+        if (resources[i / 8] & 1u << i % 8 && at->resource[i].manual == SIM_MANUAL_UNSEEN) {
+            at->resource[i].manual = SIM_MANUAL_SEEN;
+            at->resource[i].seen_ms = sim->now_ms;
         }
     }
 }
 
-void sim_excuse(struct sim *sim, int node)
+void sim_exempt_from_split_brain_check(struct sim *sim, int node)
 {
     sim->node[node].excused = sim->node[node].on;
 }
 
-/* Among peers only the node's own Baton sees its status. The other Batons have no way to know. */
-static bool is_visible(const struct sim *sim, const struct sim_thing *thing, int64_t sent_ms)
+/* True if the daemon that sent a start command at `sent_ms` could know that the resource runs. In
+ * peer mode a manual start is visible only to that node's own daemon. */
+static bool daemon_knows_resource_runs(
+    const struct sim *sim, const struct sim_resource *resource, int64_t sent_ms)
 {
-    return thing->hand == SIM_HAND_NONE ||
-           (thing->hand == SIM_HAND_SEEN && thing->seen_ms < sent_ms && !sim->peers);
+    return resource->manual == SIM_MANUAL_NONE ||
+           (resource->manual == SIM_MANUAL_SEEN && resource->seen_ms < sent_ms && !sim->peers);
 }
 
-/* Writes what is still active on the node to `text`. False: nothing is. */
-static bool find_conflict(const struct sim *sim, int node, int64_t sent_ms, char *text, size_t size)
+/* True if the node still has an active resource or unsynced writes; `text` says which. */
+static bool describe_unstopped_resource(
+    const struct sim *sim, int node, int64_t sent_ms, char *text, size_t size)
 {
     const struct sim_node *at = &sim->node[node];
     bool by_hand = false;
 
-    if (!at->on || at->excused || at->share_cut || watcher_is_overdue(sim, node) ||
-        sim_guardian_overdue(sim, node) || sim->inside->guard[node].woken) {
+    if (!at->on || at->excused || at->share_cut || self_fencing_expired_while_hung(sim, node) ||
+        sim_guardian_is_past_deadline(sim, node) || sim->inside->guard[node].resumed_late) {
         return false;
     }
-    for (int i = 0; i < at->n_things; i++) {
-        const struct sim_thing *thing = &at->thing[i];
+    for (int i = 0; i < at->n_resources; i++) {
+        const struct sim_resource *resource = &at->resource[i];
 
-        if (sim_is_stopped(thing) || !model_moves(sim, thing->name) ||
-            !model_is_exclusive(sim, thing->name) || (at->unheard && sim_is_address(thing->name))) {
+        if (sim_is_resource_stopped(resource) || !model_is_resource_movable(sim, resource->name) ||
+            !model_is_resource_exclusive(sim, resource->name) ||
+            (at->arp_reply_lost && sim_is_address_resource(resource->name))) {
             continue;
         }
-        if (is_visible(sim, thing, sent_ms)) {
-            snprintf(text, size, "%s was not stopped on %s", thing->name, at->name);
+        if (daemon_knows_resource_runs(sim, resource, sent_ms)) {
+            snprintf(text, size, "%s was not stopped on %s", resource->name, at->name);
             return true;
         }
         by_hand = true;
@@ -68,52 +67,55 @@ static bool find_conflict(const struct sim *sim, int node, int64_t sent_ms, char
     return at->dirty && !by_hand;
 }
 
-/* Was the start sent under a valid lease, and then suspended with its peer beyond that lease? */
-static bool was_suspended(const struct sim *sim, int node, int64_t sent_ms)
+/* True if a start command was sent under a valid lease, and its node then hung past the lease. */
+static bool was_start_delayed_by_node_hang(const struct sim *sim, int node, int64_t sent_ms)
 {
     const struct sim_guard *guard = &sim->inside->guard[node];
 
-    return guard->woken && sent_ms < guard->resumed_ms;
+    return guard->resumed_late && sent_ms < guard->resumed_ms;
 }
 
-void exclusion_check_start(struct sim *sim, int node, const char *thing, int64_t sent_ms)
+void exclusion_detect_unsafe_start(struct sim *sim, int node, const char *resource, int64_t sent_ms)
 {
     char conflict[SIM_NAME_MAX * 3];
 
-    if (!model_moves(sim, thing) || was_suspended(sim, node, sent_ms)) {
+    if (!model_is_resource_movable(sim, resource) ||
+        was_start_delayed_by_node_hang(sim, node, sent_ms)) {
         return;
     }
-    sim->node[node].excused = sim->node[node].unheard = false;
+    sim->node[node].excused = sim->node[node].arp_reply_lost = false;
     for (int other = 0; other < sim->n_nodes && sim->unsafe.at_ms < 0; other++) {
-        if (other != node && find_conflict(sim, other, sent_ms, conflict, sizeof conflict)) {
+        if (other != node &&
+            describe_unstopped_resource(sim, other, sent_ms, conflict, sizeof conflict)) {
             sim->unsafe.at_ms = sim->now_ms;
             snprintf(
-                sim->unsafe.text, sizeof sim->unsafe.text, "%s was started on %s while %s", thing,
-                sim->node[node].name, conflict);
+                sim->unsafe.text, sizeof sim->unsafe.text, "%s was started on %s while %s",
+                resource, sim->node[node].name, conflict);
         }
     }
 }
 
-void exclusion_give_share_back(struct sim *sim, int node)
+void exclusion_restore_share_access(struct sim *sim, int node)
 {
     char conflict[SIM_NAME_MAX * 3];
 
     sim->node[node].share_cut = false;
-    if (sim->unsafe.at_ms < 0 && find_conflict(sim, node, sim->now_ms, conflict, sizeof conflict)) {
+    if (sim->unsafe.at_ms < 0 &&
+        describe_unstopped_resource(sim, node, sim->now_ms, conflict, sizeof conflict)) {
         sim->unsafe.at_ms = sim->now_ms;
         snprintf(
-            sim->unsafe.text, sizeof sim->unsafe.text, "the share was given back while %s",
+            sim->unsafe.text, sizeof sim->unsafe.text, "access to the share was restored while %s",
             conflict);
     }
 }
 
-void exclusion_start_twice(struct sim *sim, int node, const char *thing)
+void exclusion_report_double_start(struct sim *sim, int node, const char *resource)
 {
-    if (sim->unsafe.at_ms < 0 && model_is_exclusive(sim, thing)) {
+    if (sim->unsafe.at_ms < 0 && model_is_resource_exclusive(sim, resource)) {
         sim->unsafe.at_ms = sim->now_ms;
         snprintf(
             sim->unsafe.text, sizeof sim->unsafe.text,
-            "%s was started on %s beside the instance of another configuration", thing,
-            sim->node[node].name);
+            "%s was started on %s while an instance from another configuration was running",
+            resource, sim->node[node].name);
     }
 }

@@ -1,69 +1,57 @@
-/* What a command, an address request or a hook does to a node, and what a question finds. */
+/* Executes commands, address requests and hooks on a simulated node, and answers queries. */
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-const char *exec_split(const char *words, char thing[SIM_NAME_MAX])
+const char *exec_split_resource_and_verb(const char *action, char resource[SIM_NAME_MAX])
 {
-    const char *dot = strrchr(words, '.');
+    const char *dot = strrchr(action, '.');
 
-    if (dot == NULL || dot - words >= SIM_NAME_MAX) {
+    if (dot == NULL || dot - action >= SIM_NAME_MAX) {
         return NULL;
     }
-    memcpy(thing, words, (size_t)(dot - words));
-    thing[dot - words] = '\0';
+    memcpy(resource, action, (size_t)(dot - action));
+    resource[dot - action] = '\0';
     return dot + 1;
 }
 
-/* "server01.address": the part after the first dot. NULL: there is none. */
-static const char *exec_split_first(const char *words, char name[SIM_NAME_MAX])
+static bool is_in_list(const char *const *list, const char *verb)
 {
-    const char *dot = strchr(words, '.');
-
-    if (dot == NULL || dot - words >= SIM_NAME_MAX) {
-        return NULL;
-    }
-    memcpy(name, words, (size_t)(dot - words));
-    name[dot - words] = '\0';
-    return dot + 1;
-}
-
-static bool is_one_of(const char *const *words, const char *word)
-{
-    for (; *words != NULL; words++) {
-        if (strcmp(*words, word) == 0) {
+    for (; *list != NULL; list++) {
+        if (strcmp(*list, verb) == 0) {
             return true;
         }
     }
     return false;
 }
 
-static bool takes_down(const char *verb)
+bool sim_is_stop_verb(const char *verb)
 {
     static const char *const down[] = {"stop", "kill", "down", "delete", "remove", "off", NULL};
 
-    return is_one_of(down, verb);
+    return is_in_list(down, verb);
 }
 
-/* ---- Spells ------------------------------------------------------------------------------ */
+/* ---- Injected action faults ---- */
 
-static bool concerns(const struct sim_injected_fault *injected, const struct event *event)
+static bool fault_matches_request(
+    const struct sim_injected_fault *injected, const struct event *event)
 {
-    char wanted[SIM_NAME_MAX], thing[SIM_NAME_MAX];
-    const char *wanted_verb = exec_split(injected->effect, wanted);
-    const char *verb = exec_split(event->more->words, thing);
+    char wanted[SIM_NAME_MAX], resource[SIM_NAME_MAX];
+    const char *wanted_verb = exec_split_resource_and_verb(injected->effect, wanted);
+    const char *verb = exec_split_resource_and_verb(event->payload->action, resource);
 
     if (injected->node != GROUP_NOBODY && injected->node != event->node) {
         return false;
     }
     if (wanted_verb == NULL || verb == NULL) {
-        return strcmp(injected->effect, event->more->words) == 0;
+        return strcmp(injected->effect, event->payload->action) == 0;
     }
-    return strcmp(wanted_verb, verb) == 0 && model_means(wanted, thing);
+    return strcmp(wanted_verb, verb) == 0 && model_resource_name_matches(wanted, resource);
 }
 
-struct exec_delays exec_injected_faults(struct sim *sim, struct event *event)
+struct exec_delays exec_apply_injected_faults(struct sim *sim, struct event *event)
 {
     struct exec_delays delays = {0};
     int i = 0;
@@ -71,16 +59,16 @@ struct exec_delays exec_injected_faults(struct sim *sim, struct event *event)
     while (i < sim->n_injected) {
         struct sim_injected_fault *injected = &sim->injected_faults[i];
 
-        if (!concerns(injected, event)) {
+        if (!fault_matches_request(injected, event)) {
             i++;
             continue;
         }
         if (injected->kind == SIM_ACTION_SLOW) {
             delays.work_ms += injected->ms;
         } else if (injected->kind == SIM_ACTION_LATE) {
-            delays.way_ms += injected->ms;
+            delays.transit_ms += injected->ms;
         } else if (injected->kind == SIM_ACTION_TWICE) {
-            delays.again_ms = injected->ms;
+            delays.duplicate_ms = injected->ms;
         } else {
             event->injected = (uint8_t)injected->kind;
         }
@@ -95,77 +83,80 @@ struct exec_delays exec_injected_faults(struct sim *sim, struct event *event)
 
 /* ---- Effects ----------------------------------------------------------------------------- */
 
-/* A later command on the same thing takes the place of one that is still under way there,
- * as the jobs of a service manager do. */
-void exec_replace(struct sim *sim, int node, const char *thing, uint64_t number)
+/* A later command on a resource replaces one that is still in progress, as a systemd job does. */
+void exec_cancel_older_commands(struct sim *sim, int node, const char *resource, uint64_t number)
 {
     int i;
 
     for (i = 0; i < sim->queue->n_events; i++) {
         struct event *other = &sim->queue->event[i];
-        char its[SIM_NAME_MAX];
+        char other_name[SIM_NAME_MAX];
 
-        if (other->phase == PHASE_WORKS && other->effect &&
+        if (other->phase == PHASE_EXECUTE && other->effect &&
             (other->kind == EVENT_EXEC || other->kind == EVENT_PROBE) && other->node == node &&
             other->number < number && other->arrives_ms <= sim->now_ms &&
-            exec_split(other->more->words, its) != NULL && model_means(thing, its)) {
+            exec_split_resource_and_verb(other->payload->action, other_name) != NULL &&
+            model_resource_name_matches(resource, other_name)) {
             other->effect = false;
             if (other->u.done == NULL) {
-                queue_free(sim, other);
+                queue_free_event(sim, other);
             }
         }
     }
 }
 
-/* True where the thing does not refuse. */
-static bool change(
-    struct sim *sim, const struct event *event, struct sim_thing *thing, const char *verb)
+/* Applies a verb such as "start" to one resource. Returns false if the resource refuses. */
+static bool apply_verb_to_resource(
+    struct sim *sim, const struct event *event, struct sim_resource *resource, const char *verb)
 {
     bool restart = strcmp(verb, "restart") == 0, was_stopped;
 
-    /* A command without a version may be one of the policy's own actions, which no edit changes. */
-    if (event->more->version > 0 && edit_model_hides(thing, event->more->version)) {
-        if (!takes_down(verb)) {
-            exclusion_start_twice(sim, event->node, thing->name);
+    /* A command without a "#N" version is the policy's own, which no config edit changes. */
+    if (event->payload->version > 0 &&
+        edit_model_is_other_version(resource, event->payload->version)) {
+        if (!sim_is_stop_verb(verb)) {
+            exclusion_report_double_start(sim, event->node, resource->name);
         }
         return true;
     }
-    if (takes_down(verb)) {
-        return lifecycle_stop(sim, event->node, thing, strcmp(verb, "kill") == 0);
+    if (sim_is_stop_verb(verb)) {
+        return lifecycle_stop_resource(sim, event->node, resource, strcmp(verb, "kill") == 0);
     }
-    if (restart && !lifecycle_stop(sim, event->node, thing, false)) {
+    if (restart && !lifecycle_stop_resource(sim, event->node, resource, false)) {
         return false;
     }
-    was_stopped = sim_is_stopped(thing) || thing->job == SIM_JOB_STOPPING;
-    if (!lifecycle_start(sim, event->node, thing)) {
+    was_stopped = sim_is_resource_stopped(resource) || resource->job == SIM_JOB_STOPPING;
+    if (!lifecycle_start_resource(sim, event->node, resource)) {
         return false;
     }
     if (was_stopped) {
-        thing->version = event->more->version > 0 ? event->more->version : thing->version;
-        exclusion_check_start(sim, event->node, thing->name, event->began_ms);
+        resource->version =
+            event->payload->version > 0 ? event->payload->version : resource->version;
+        exclusion_detect_unsafe_start(sim, event->node, resource->name, event->began_ms);
     }
     return true;
 }
 
-/* What becomes of the node's things of that name. */
-static void change_all(struct sim *sim, struct event *event, const char *name, const char *verb)
+/* Applies a verb to all resources of the node that match `name`. */
+static void apply_verb_to_matching_resources(
+    struct sim *sim, struct event *event, const char *name, const char *verb)
 {
     struct sim_node *node = &sim->node[event->node];
-    struct sim_thing *thing;
+    struct sim_resource *resource;
     bool done = true, found = false;
     int i;
 
-    for (i = 0; i < node->n_things; i++) {
-        if (model_means(name, node->thing[i].name)) {
+    for (i = 0; i < node->n_resources; i++) {
+        if (model_resource_name_matches(name, node->resource[i].name)) {
             found = true;
-            done = change(sim, event, &node->thing[i], verb) && done;
+            done = apply_verb_to_resource(sim, event, &node->resource[i], verb) && done;
         }
     }
-    thing = found ? NULL : model_thing(sim, event->node, name);
-    if (thing != NULL) {
-        done = change(sim, event, thing, verb);
+    resource = found ? NULL : model_get_or_create_resource(sim, event->node, name);
+    if (resource != NULL) {
+        done = apply_verb_to_resource(sim, event, resource, verb);
     }
-    availability_count(sim, SERVE_BY_COMMAND);
+    availability_update(sim, SERVE_BY_COMMAND);
     event->applied = done;
     if (!done) {
         event->end = END_REFUSES;
@@ -173,45 +164,49 @@ static void change_all(struct sim *sim, struct event *event, const char *name, c
     }
 }
 
-static void fence(struct sim *sim, struct event *event, int node)
+static void fence_node(struct sim *sim, struct event *event, int node)
 {
     if (sim->fence == SIM_FENCE_FAILS) {
         event->end = END_UNFENCED;
         event->code = 1;
     } else if (sim->fence == SIM_FENCE_LIES && node != GROUP_NOBODY) {
-        sim_excuse(sim, node);
+        sim_exempt_from_split_brain_check(sim, node);
     } else if (node != GROUP_NOBODY) {
         model_power_off(sim, node);
-        availability_count(sim, SERVE_BY_COMMAND);
+        availability_update(sim, SERVE_BY_COMMAND);
         event->applied = true;
     }
 }
 
-/* "server01.power.off", said by the controller to a power switch. */
-static bool power(struct sim *sim, struct event *event, const char *thing, const char *verb)
+/* Handles an effect such as "server01.power.off", which the controller sends to a power switch.
+ * Returns false for any other effect. */
+static bool apply_power_switch_command(
+    struct sim *sim, struct event *event, const char *resource, const char *verb)
 {
     char name[SIM_NAME_MAX];
-    const char *what = exec_split(thing, name);
+    const char *what = exec_split_resource_and_verb(resource, name);
     int node = what != NULL ? names_find(NODES_OF(sim), name) : GROUP_NOBODY;
 
     if (node == GROUP_NOBODY || strcmp(what, "power") != 0) {
         return false;
     }
-    if (takes_down(verb)) {
-        fence(sim, event, node);
+    if (sim_is_stop_verb(verb)) {
+        fence_node(sim, event, node);
     } else if (!sim->node[node].on) {
         model_boot(sim, node);
-        availability_count(sim, SERVE_BY_COMMAND);
+        availability_update(sim, SERVE_BY_COMMAND);
         event->applied = true;
     }
     return true;
 }
 
-/* "server01.share_access.off", sent by the controller to the file server. */
-static bool switch_share(struct sim *sim, struct event *event, const char *thing, const char *verb)
+/* Handles an effect such as "server01.share_access.off", which the controller sends to the file
+ * server. Returns false for any other effect. */
+static bool apply_file_server_access_command(
+    struct sim *sim, struct event *event, const char *resource, const char *verb)
 {
     char name[SIM_NAME_MAX];
-    const char *what = exec_split(thing, name);
+    const char *what = exec_split_resource_and_verb(resource, name);
     int node = what != NULL ? names_find(NODES_OF(sim), name) : GROUP_NOBODY;
 
     if (node == GROUP_NOBODY || strcmp(what, "share_access") != 0) {
@@ -222,64 +217,70 @@ static bool switch_share(struct sim *sim, struct event *event, const char *thing
         event->code = 1;
         return true;
     }
-    if (!takes_down(verb)) {
-        exclusion_give_share_back(sim, node);
+    if (!sim_is_stop_verb(verb)) {
+        exclusion_restore_share_access(sim, node);
     } else if (sim->fence == SIM_FENCE_LIES) {
-        sim_excuse(sim, node);
+        sim_exempt_from_split_brain_check(sim, node);
     } else {
         sim->node[node].share_cut = true;
     }
-    availability_count(sim, SERVE_BY_FAULT);
+    availability_update(sim, SERVE_BY_FAULT);
     event->applied = true;
     return true;
 }
 
-/* Can whoever does it reach that node, and does that answer? */
-static bool reaches(struct sim *sim, const struct event *event, int node)
+/* True if the host that executes the request can exchange packets with the node. */
+static bool can_reach_node(struct sim *sim, const struct event *event, int node)
 {
     int64_t delay_ms = 0;
 
-    return !model_is_silent(sim, SIM_NODE + node) &&
-           model_passes(sim, event->to, SIM_NODE + node, &delay_ms) &&
-           model_passes(sim, SIM_NODE + node, event->to, &delay_ms);
+    return !model_is_host_unresponsive(sim, SIM_NODE + node) &&
+           model_send_with_retransmission(sim, event->to, SIM_NODE + node, &delay_ms) &&
+           model_send_with_retransmission(sim, SIM_NODE + node, event->to, &delay_ms);
 }
 
-/* The node that "server01.address" begins with, or GROUP_NOBODY. */
-static int named_node(const struct sim *sim, const char *thing, const char **what)
+/* Returns the node named at the start of a name such as "server01.address", or GROUP_NOBODY. */
+static int parse_node_name_prefix(const struct sim *sim, const char *resource, const char **what)
 {
+    const char *dot = strchr(resource, '.');
     char name[SIM_NAME_MAX];
 
-    *what = exec_split_first(thing, name);
-    return *what != NULL ? names_find(NODES_OF(sim), name) : GROUP_NOBODY;
+    if (dot == NULL) {
+        return GROUP_NOBODY;
+    }
+    snprintf(name, sizeof name, "%.*s", (int)(dot - resource), resource);
+    *what = dot + 1;
+    return names_find(NODES_OF(sim), name);
 }
 
-/* "server01.address.delete", said by another node: it takes effect where that one can be reached
- * from there and does what it is told; else it fails. */
-static bool elsewhere(struct sim *sim, struct event *event, const char *thing, const char *verb)
+/* Handles an effect on another node, such as "server01.address.delete". The action fails if that
+ * node is unreachable or refuses. Returns false if the effect names no node. */
+static bool apply_command_to_other_node(
+    struct sim *sim, struct event *event, const char *resource, const char *verb)
 {
-    const char *what;
-    int node = named_node(sim, thing, &what);
+    const char *what = NULL;
+    int node = parse_node_name_prefix(sim, resource, &what);
     int8_t from = event->node;
 
     if (node == GROUP_NOBODY) {
         return false;
     }
-    if (!reaches(sim, event, node)) {
+    if (!can_reach_node(sim, event, node)) {
         event->end = END_FAILS;
         event->code = 1;
         return true;
     }
-    exec_replace(sim, node, what, event->number);
+    exec_cancel_older_commands(sim, node, what, event->number);
     event->node = (int8_t)node;
-    change_all(sim, event, what, verb);
+    apply_verb_to_matching_resources(sim, event, what, verb);
     event->node = from;
     return true;
 }
 
-static void affect(struct sim *sim, struct event *event)
+static void apply_request_to_model(struct sim *sim, struct event *event)
 {
-    char thing[SIM_NAME_MAX];
-    const char *verb = exec_split(event->more->words, thing);
+    char resource[SIM_NAME_MAX];
+    const char *verb = exec_split_resource_and_verb(event->payload->action, resource);
 
     event->effect = false;
     if (event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_DENIES) {
@@ -289,88 +290,91 @@ static void affect(struct sim *sim, struct event *event)
     if (event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_LIES || verb == NULL) {
         return;
     }
-    if (watcher_serve(sim, event) || replica_serve(sim, event) || power(sim, event, thing, verb) ||
-        switch_share(sim, event, thing, verb) || elsewhere(sim, event, thing, verb) ||
-        event->node == GROUP_NOBODY) {
+    if (self_fencing_handle_request(sim, event) || replica_handle_request(sim, event) ||
+        apply_power_switch_command(sim, event, resource, verb) ||
+        apply_file_server_access_command(sim, event, resource, verb) ||
+        apply_command_to_other_node(sim, event, resource, verb) || event->node == GROUP_NOBODY) {
         return;
     }
-    /* Every simulated node runs the stop list at its shutdown. */
-    if (strcmp(event->more->words, "shutdown.prepare") == 0) {
+    /* Nothing to prepare: every simulated node already stops its resources when it shuts down. */
+    if (strcmp(event->payload->action, "shutdown.prepare") == 0) {
         return;
     }
-    if (strcmp(event->more->words, "share.sync") == 0) {
-        event->applied = lifecycle_sync(sim, event->node);
-        event->end = event->applied ? event->end : END_LATE;
-        availability_count(sim, SERVE_BY_COMMAND);
+    if (strcmp(event->payload->action, "share.sync") == 0) {
+        event->applied = lifecycle_flush_cached_writes(sim, event->node);
+        event->end = event->applied ? event->end : END_TIMEOUT;
+        availability_update(sim, SERVE_BY_COMMAND);
         return;
     }
-    exec_replace(sim, event->node, thing, event->number);
-    if (strcmp(thing, "power") == 0 && takes_down(verb)) {
+    exec_cancel_older_commands(sim, event->node, resource, event->number);
+    if (strcmp(resource, "power") == 0 && sim_is_stop_verb(verb)) {
         model_power_off(sim, event->node);
-        availability_count(sim, SERVE_BY_COMMAND);
+        availability_update(sim, SERVE_BY_COMMAND);
         event->applied = true;
         return;
     }
-    change_all(sim, event, thing, verb);
+    apply_verb_to_matching_resources(sim, event, resource, verb);
     if (event->injected == SIM_ACTION_DENIES && event->end == END_REFUSES) {
         event->end = END_FAILS;
     }
 }
 
-/* ---- Questions --------------------------------------------------------------------------- */
+/* ---- Queries ---- */
 
-static bool is_up(struct sim *sim, int node, const char *name)
+static bool is_resource_up(struct sim *sim, int node, const char *name)
 {
     struct sim_node *at = &sim->node[node];
-    struct sim_thing *thing;
+    struct sim_resource *resource;
     bool found = false, up = true;
     int i;
 
-    for (i = 0; i < at->n_things; i++) {
-        if (model_means(name, at->thing[i].name)) {
+    for (i = 0; i < at->n_resources; i++) {
+        if (model_resource_name_matches(name, at->resource[i].name)) {
             found = true;
-            up = up && at->thing[i].up;
+            up = up && at->resource[i].up;
         }
     }
     if (found) {
         return up;
     }
-    thing = model_thing(sim, node, name);
-    availability_count(sim, SERVE_BY_COMMAND);
-    return thing == NULL || thing->up;
+    resource = model_get_or_create_resource(sim, node, name);
+    availability_update(sim, SERVE_BY_COMMAND);
+    return resource == NULL || resource->up;
 }
 
-/* Does it run, and do its work? */
-static bool works(struct sim *sim, int node, const char *name)
+/* True if the resource is running and neither hung nor broken, and the node's disk is not full. */
+static bool is_resource_working(struct sim *sim, int node, const char *name)
 {
     const struct sim_node *at = &sim->node[node];
-    bool yes = is_up(sim, node, name) && !at->disk_full;
+    bool yes = is_resource_up(sim, node, name) && !at->disk_full;
 
-    for (int i = 0; i < at->n_things; i++) {
-        const struct sim_thing *thing = &at->thing[i];
+    for (int i = 0; i < at->n_resources; i++) {
+        const struct sim_resource *resource = &at->resource[i];
 
-        yes = yes && !(model_means(name, thing->name) && (thing->hung || thing->broken));
+        yes = yes && !(model_resource_name_matches(name, resource->name) &&
+                       (resource->hung || resource->broken));
     }
     return yes;
 }
 
-/* One packet there and one back: a ping sends none again. */
-static bool pings(struct sim *sim, struct event *event)
+/* Simulates a ping of the gateway. Returns true if the reply arrives before the deadline. */
+static bool ping_gateway(struct sim *sim, struct event *event)
 {
     int64_t delay_ms = 0;
-    bool there = model_passes(sim, event->to, SIM_GATEWAY, &delay_ms) &&
-                 model_passes(sim, SIM_GATEWAY, event->to, &delay_ms);
+    bool replied = model_send_with_retransmission(sim, event->to, SIM_GATEWAY, &delay_ms) &&
+                   model_send_with_retransmission(sim, SIM_GATEWAY, event->to, &delay_ms);
 
     event->late_ms += delay_ms;
-    return there && sim->now_ms + delay_ms <= event->deadline_ms;
+    return replied && sim->now_ms + delay_ms <= event->deadline_ms;
 }
 
-/* "server01.power.off", asked of who switches it, or "server01.address.up", of another node. */
-static bool ask_of_other(
-    struct sim *sim, struct event *event, const char *thing, const char *verb, bool *yes)
+/* Answers a query about another node, such as "server01.power.off" or "server01.address.up".
+ * Returns false if the query names no node. */
+static bool query_other_node(
+    struct sim *sim, struct event *event, const char *resource, const char *verb, bool *yes)
 {
-    const char *what;
-    int node = named_node(sim, thing, &what);
+    const char *what = NULL;
+    int node = parse_node_name_prefix(sim, resource, &what);
 
     if (node == GROUP_NOBODY) {
         return false;
@@ -384,90 +388,92 @@ static bool ask_of_other(
     } else if (strcmp(what, "share_access") == 0) {
         *yes = !sim->node[node].share_cut;
         event->code = 3;
-    } else if (reaches(sim, event, node)) {
-        *yes = is_up(sim, node, what);
-        event->code = 3; /* as that node itself would say it */
+    } else if (can_reach_node(sim, event, node)) {
+        *yes = is_resource_up(sim, node, what);
+        event->code = 3; /* exit code of the queried node: LSB "not running" */
     } else {
         event->end = END_FAILS;
     }
     return true;
 }
 
-/* Does another machine have "address:IP"? "address" is the first one here. */
-static bool is_stolen(const struct sim *sim, const char *thing)
+/* True if another machine has taken the address. The bare name "address" means the first one. */
+static bool is_address_stolen(const struct sim *sim, const char *resource)
 {
-    const char *ip = strchr(thing, ':');
-    int i = ip != NULL ? model_address(sim, ip + 1, strlen(ip + 1)) : 0;
+    const char *ip = strchr(resource, ':');
+    int i = ip != NULL ? model_find_address(sim, ip + 1, strlen(ip + 1)) : 0;
 
     return i >= 0 && sim->address[i].stolen;
 }
 
-/* Does another node answer ARP for the address? The node that asks listens for a second. */
-static bool is_heard(struct sim *sim, struct event *event, const char *thing)
+/* True if another node answers ARP for the address. The check takes one second. */
+static bool other_node_answers_arp(struct sim *sim, struct event *event, const char *resource)
 {
-    bool heard = false;
+    bool has_reply = false;
 
     for (int i = 0; i < sim->n_nodes; i++) {
         struct sim_node *other = &sim->node[i];
 
-        for (int j = 0; i != event->node && j < other->n_things; j++) {
-            if (other->thing[j].up && strcmp(other->thing[j].name, thing) == 0) {
-                bool answers = reaches(sim, event, i);
+        for (int j = 0; i != event->node && j < other->n_resources; j++) {
+            if (other->resource[j].up && strcmp(other->resource[j].name, resource) == 0) {
+                bool answers = can_reach_node(sim, event, i);
 
-                other->unheard = !answers;
-                heard = heard || answers;
+                other->arp_reply_lost = !answers;
+                has_reply = has_reply || answers;
             }
         }
     }
     event->late_ms += 1000;
-    return heard;
+    return has_reply;
 }
 
-static void answer_question(struct sim *sim, struct event *event)
+static void evaluate_node_state_query(struct sim *sim, struct event *event)
 {
     static const char *const reversed[] = {"stopped", "down", "gone", "free", NULL};
-    char thing[SIM_NAME_MAX];
-    const char *verb = exec_split(event->more->words, thing);
+    char resource[SIM_NAME_MAX];
+    const char *verb = exec_split_resource_and_verb(event->payload->action, resource);
     bool yes = true;
 
-    if (strcmp(event->more->words, "clock") == 0) {
+    if (strcmp(event->payload->action, "clock") == 0) {
         event->end = END_CLOCK;
         event->value = model_wall_ms(sim, event->node);
         return;
     }
-    if (strcmp(event->more->words, "status") == 0 && event->node != GROUP_NOBODY) {
-        status_answer(sim, event);
+    if (strcmp(event->payload->action, "status") == 0 && event->node != GROUP_NOBODY) {
+        status_build_output(sim, event);
         return;
     }
-    if (verb == NULL || watcher_serve(sim, event) || replica_serve(sim, event)) {
+    if (verb == NULL || self_fencing_handle_request(sim, event) ||
+        replica_handle_request(sim, event)) {
         return;
     }
-    if (ask_of_other(sim, event, thing, verb, &yes)) {
+    if (query_other_node(sim, event, resource, verb, &yes)) {
         if (event->end == END_FAILS) {
             return;
         }
-    } else if (sim_is_address(thing) && strcmp(verb, "free") == 0) {
-        yes = (sim->hears_nodes && event->node != GROUP_NOBODY && is_heard(sim, event, thing)) ||
-              is_stolen(sim, thing);
+    } else if (sim_is_address_resource(resource) && strcmp(verb, "free") == 0) {
+        yes = (sim->models_arp && event->node != GROUP_NOBODY &&
+               other_node_answers_arp(sim, event, resource)) ||
+              is_address_stolen(sim, resource);
         event->code = 1;
-    } else if (strcmp(thing, "gateway") == 0) {
-        yes = pings(sim, event);
+    } else if (strcmp(resource, "gateway") == 0) {
+        yes = ping_gateway(sim, event);
         event->code = 1;
-    } else if (event->node != GROUP_NOBODY && strcmp(thing, "share") == 0) {
-        yes = model_share_ok(sim, event->node);
+    } else if (event->node != GROUP_NOBODY && strcmp(resource, "share") == 0) {
+        yes = model_is_file_share_usable(sim, event->node);
         event->code = 1;
     } else if (
-        event->node != GROUP_NOBODY && strcmp(thing, "disk") == 0 && strcmp(verb, "ok") == 0) {
+        event->node != GROUP_NOBODY && strcmp(resource, "disk") == 0 && strcmp(verb, "ok") == 0) {
         yes = !sim->node[event->node].disk_full;
         event->code = 1;
     } else if (event->node != GROUP_NOBODY && strcmp(verb, "works") == 0) {
-        yes = works(sim, event->node, thing);
+        yes = is_resource_working(sim, event->node, resource);
         event->code = 1;
     } else if (event->node != GROUP_NOBODY) {
-        yes = is_up(sim, event->node, thing);
-        event->code = 3; /* LSB: not running */
+        yes = is_resource_up(sim, event->node, resource);
+        event->code = 3; /* LSB exit code for "not running" */
     }
-    if (yes != is_one_of(reversed, verb)) {
+    if (yes != is_in_list(reversed, verb)) {
         event->code = 0;
     } else {
         event->end = END_NO;
@@ -476,39 +482,39 @@ static void answer_question(struct sim *sim, struct event *event)
 
 /* ---- Addresses --------------------------------------------------------------------------- */
 
-static void work_address(struct sim *sim, struct event *event)
+static void run_address_request(struct sim *sim, struct event *event)
 {
     char name[SIM_NAME_MAX] = "address";
-    struct sim_thing *thing;
+    struct sim_resource *resource;
 
-    exec_split(event->more->words, name);
-    thing = model_thing(sim, event->node, name);
-    event->code = -1; /* as in the live world */
+    exec_split_resource_and_verb(event->payload->action, name);
+    resource = model_get_or_create_resource(sim, event->node, name);
+    event->code = -1; /* IP address requests have no exit code, as on real nodes */
     if (event->effect) {
-        affect(sim, event);
+        apply_request_to_model(sim, event);
         event->code = -1;
-    } else if (thing == NULL || !thing->up) {
-        event->end = END_NOT_THERE;
+    } else if (resource == NULL || !resource->up) {
+        event->end = END_ADDRESS_ABSENT;
     } else {
-        event->end = END_THERE;
+        event->end = END_ADDRESS_PRESENT;
         if (event->op == WORLD_ADDRESS_ANNOUNCE) {
             for (int i = 0; i < sim->n_addresses; i++) {
-                sim->address[i].missed &= strcmp(sim->address[i].thing, name) != 0;
+                sim->address[i].missed &= strcmp(sim->address[i].resource, name) != 0;
             }
-            thing->taken_ms = sim->now_ms;
-            availability_count(sim, SERVE_BY_COMMAND);
+            resource->up_since_ms = sim->now_ms;
+            availability_update(sim, SERVE_BY_COMMAND);
         }
     }
 }
 
 /* ---- HTTP -------------------------------------------------------------------------------- */
 
-static void work_http(struct sim *sim, struct event *event, int16_t status)
+static void run_http_request(struct sim *sim, struct event *event, int16_t status)
 {
     if (event->effect) {
-        affect(sim, event);
+        apply_request_to_model(sim, event);
     } else {
-        answer_question(sim, event);
+        evaluate_node_state_query(sim, event);
     }
     if (event->end == END_DONE || event->end == END_CLOCK) {
         event->end = END_STATUS;
@@ -519,28 +525,43 @@ static void work_http(struct sim *sim, struct event *event, int16_t status)
     }
 }
 
-/* ---- All ----------------------------------------------------------------------------------- */
+/* ---- Dispatch ---- */
 
-void exec_work(struct sim *sim, struct event *event)
+/* Returns false if the node rejects the command as outdated; else records it as the newest. */
+static bool accept_command_unless_stale(struct sim *sim, const struct event *event)
+{
+    if (exec_is_command_stale(sim, event)) {
+        return false;
+    }
+    if (event->node != GROUP_NOBODY &&
+        event->operation_ms > sim->node[event->node].newest_operation_ms) {
+        sim->node[event->node].newest_operation_ms = event->operation_ms;
+    }
+    return true;
+}
+
+void exec_run_request(struct sim *sim, struct event *event)
 {
     int16_t status = event->code;
 
     event->end = END_DONE;
     event->code = 0;
-    if ((event->kind == EVENT_ADDRESS || event->kind == EVENT_EXEC) && !order_admit(sim, event)) {
+    if ((event->kind == EVENT_ADDRESS || event->kind == EVENT_EXEC) &&
+        !accept_command_unless_stale(sim, event)) {
         event->effect = false;
-        event->end = event->starts && event->order < sim->node[event->node].newest_order
-                         ? END_SUPERSEDED
-                         : END_VOID;
+        event->end =
+            event->starts && event->operation_ms < sim->node[event->node].newest_operation_ms
+                ? END_SUPERSEDED
+                : END_EXPIRED;
         event->code = -1;
     } else if (event->foreign) {
         event->effect = false;
         event->end = END_NO_PROGRAM;
         event->code = 127;
     } else if (event->kind == EVENT_ADDRESS) {
-        work_address(sim, event);
+        run_address_request(sim, event);
     } else if (event->kind == EVENT_PROBE) {
-        work_http(sim, event, status);
+        run_http_request(sim, event, status);
     } else if (event->kind == EVENT_HOOK) {
         if (event->op == HOOK_VETO && sim->veto) {
             event->end = END_VETO;
@@ -550,63 +571,52 @@ void exec_work(struct sim *sim, struct event *event)
             event->end = END_NO_HOOK;
         } else if (event->op == HOOK_FENCE) {
             event->effect = false;
-            fence(sim, event, event->node);
+            fence_node(sim, event, event->node);
         } else if (event->op == HOOK_STATUS && sim->fence == SIM_FENCE_FAILS) {
             event->end = END_UNFENCED;
         } else if (event->op == HOOK_STATUS && sim->node[event->node].on) {
             event->end = END_POWERED;
         }
     } else if (event->effect) {
-        affect(sim, event);
-    } else if (event->asks) {
-        answer_question(sim, event);
+        apply_request_to_model(sim, event);
+    } else if (event->is_query) {
+        evaluate_node_state_query(sim, event);
     }
 }
 
-/* ---- Orders ---------------------------------------------------------------------------------- */
+/* ---- Deadlines and ordering of commands ---- */
 
-/* What a node checks before it carries out an order: the model of admit_request in node.sh. */
+/* These functions model admit_request in node.sh, which checks a command before it runs. */
 
-void order_stamp(const struct sim *sim, struct event *event)
+void exec_set_command_expiry_on_node(const struct sim *sim, struct event *event)
 {
     if (event->effect && event->node != GROUP_NOBODY && event->to != event->from) {
-        event->last_ms = event->deadline_ms - sim->node[event->node].suspended_ms;
+        event->node_deadline_ms = event->deadline_ms - sim->node[event->node].suspended_ms;
     }
 }
 
-bool order_is_void(const struct sim *sim, const struct event *event)
+bool exec_is_command_stale(const struct sim *sim, const struct event *event)
 {
     const struct sim_node *node;
     int64_t uptime_ms;
 
-    if (sim->unchecked || event->last_ms == 0) {
+    if (sim->unchecked || event->node_deadline_ms == 0) {
         return false;
     }
     node = &sim->node[event->node];
     uptime_ms = (node->hung ? node->hung_at_ms : sim->now_ms) - node->suspended_ms;
-    return uptime_ms > event->last_ms ||
-           (event->starts && (event->order < node->newest_order || node->watcher.stopping ||
-                              event->began_ms < node->watcher.barred_ms));
+    return uptime_ms > event->node_deadline_ms ||
+           (event->starts && (event->operation_ms < node->newest_operation_ms ||
+                              node->watcher.stopping || event->began_ms < node->watcher.barred_ms));
 }
 
-bool order_admit(struct sim *sim, const struct event *event)
-{
-    if (order_is_void(sim, event)) {
-        return false;
-    }
-    if (event->node != GROUP_NOBODY && event->order > sim->node[event->node].newest_order) {
-        sim->node[event->node].newest_order = event->order;
-    }
-    return true;
-}
-
-bool sim_has_late_order(const struct sim *sim)
+bool sim_has_orphaned_command(const struct sim *sim)
 {
     for (int i = 0; i < sim->queue->n_events; i++) {
         const struct event *event = &sim->queue->event[i];
 
-        if (event->phase == PHASE_WORKS && event->effect && event->u.done == NULL &&
-            event->last_ms != 0 && !event->parked && !order_is_void(sim, event)) {
+        if (event->phase == PHASE_EXECUTE && event->effect && event->u.done == NULL &&
+            event->node_deadline_ms != 0 && !event->parked && !exec_is_command_stale(sim, event)) {
             return true;
         }
     }

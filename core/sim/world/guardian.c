@@ -1,4 +1,4 @@
-/* The guardian and the watchdog of each node, and the fencing token that it keeps. */
+/* Simulates the guardian, the hardware watchdog and the fencing token of each node. */
 #include "base/text.h"
 #include "internal.h"
 
@@ -7,187 +7,188 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define GUARD_WORD_MS 1   /* for a word to it and back, on the same machine */
-#define GUARD_STOP_MS 100 /* for the stop commands of resources that stop at once */
+#define GUARD_REQUEST_MS 1   /* round trip of a request to the local guardian */
+#define GUARD_STOP_MS    100 /* time that the guardian needs to stop resources that stop at once */
 
-static struct sim_guard *guard_of(const struct sim *sim, int node)
+static struct sim_guard *get_guardian(const struct sim *sim, int node)
 {
     return &sim->inside->guard[node];
 }
 
-static void set_timer(
+static void set_guardian_or_watchdog_timer(
     struct sim *sim, uint64_t *timer, enum event_kind kind, int node, int64_t at_ms)
 {
-    struct event *event = queue_find(sim, *timer);
+    struct event *event = queue_find_event(sim, *timer);
 
     if (*timer == 0 || event == NULL) {
-        event = queue_new(sim);
+        event = queue_new_event(sim);
         event->kind = (uint8_t)kind;
-        event->phase = PHASE_ANSWERS;
-        event->instance = (int8_t)(kind == EVENT_GUARDIAN ? 1 + node : 0); /* whose clock */
+        event->phase = PHASE_RESPOND;
+        /* The guardian's timer uses the node's drifting clock; the watchdog's does not. */
+        event->instance = (int8_t)(kind == EVENT_GUARDIAN ? 1 + node : 0);
         event->node = (int8_t)node;
         event->from = event->to = (int8_t)(SIM_NODE + node);
         *timer = event->number;
     }
     event->parked = false;
     event->deadline_ms = at_ms > sim->now_ms ? at_ms : sim->now_ms;
-    queue_take(sim, event);
-    queue_put(sim, event, event->deadline_ms);
+    queue_unschedule(sim, event);
+    queue_insert(sim, event, event->deadline_ms);
 }
 
-static void sim_guard_tell(struct sim *sim, enum sim_trace_kind kind, int node, bool up)
+static void trace_guardian_event(struct sim *sim, enum sim_trace_kind kind, int node, bool up)
 {
-    if (sim->on_trace != NULL) {
-        sim->on_trace(
-            sim->on_trace_arg,
-            &(struct sim_trace){.kind = kind,
-                                .node = node,
-                                .up = up,
-                                .outcome = guard_of(sim, node)->failed ? GROUP_FAIL : GROUP_OK});
-    }
+    enum group_outcome outcome = get_guardian(sim, node)->failed ? GROUP_FAIL : GROUP_OK;
+
+    sim_emit_trace(
+        sim, &(struct sim_trace){.kind = kind, .node = node, .up = up, .outcome = outcome});
 }
 
 /* ---- The watchdog ---------------------------------------------------------------------------- */
 
-/* It is fed no later than so that the machine is gone when the service must be. */
-static void let_watchdog_expire(struct sim *sim, int node)
+/* Schedules the watchdog's reset. The last feed is early enough that the machine is reset by the
+ * time the service must have stopped. */
+void sim_guardian_schedule_watchdog_reset(struct sim *sim, int node)
 {
     const struct lease_times *times = &sim->inside->setup.times;
-    struct sim_guard *guard = guard_of(sim, node);
+    struct sim_guard *guard = get_guardian(sim, node);
     int64_t fed_ms = sim->now_ms, last_ms;
 
     if (times->watchdog_ms == 0 || guard->watchdog != 0) {
         return;
     }
     if (guard->armed) {
-        last_ms = sim_instance_true_ms(&sim->instance[1 + node], guard->until_ms);
+        last_ms = sim_daemon_clock_to_true_time(&sim->instance[1 + node], guard->until_ms);
         last_ms +=
             times->guardian_ms > times->watchdog_ms ? times->guardian_ms - times->watchdog_ms : 0;
         fed_ms = last_ms < fed_ms ? last_ms : fed_ms;
     }
-    set_timer(sim, &guard->watchdog, EVENT_WATCHDOG, node, fed_ms + times->watchdog_ms);
-}
-
-static void reset(struct sim *sim, int node)
-{
-    model_power_off(sim, node);
-    availability_count(sim, SERVE_BY_FAULT);
-    sim_guard_tell(sim, SIM_TRACE_RESET, node, false);
+    set_guardian_or_watchdog_timer(
+        sim, &guard->watchdog, EVENT_WATCHDOG, node, fed_ms + times->watchdog_ms);
 }
 
 /* ---- The guardian ---------------------------------------------------------------------------- */
 
-static void disarm(struct sim *sim, int node)
+static void disarm_guardian(struct sim *sim, int node)
 {
-    struct sim_guard *guard = guard_of(sim, node);
+    struct sim_guard *guard = get_guardian(sim, node);
 
     queue_stop_timer(sim, &guard->timer);
-    guard->armed = guard->firing = guard->woken = guard->kills = guard->failed = false;
+    guard->armed = guard->firing = guard->resumed_late = guard->kills = guard->failed = false;
 }
 
-/* False: something of the resource remains. */
-static bool stop_thing(struct sim *sim, int node, struct sim_thing *thing, int version, bool kill)
+/* Stops or kills one resource. Returns false if it still has a process or job. */
+static bool stop_resource(
+    struct sim *sim, int node, struct sim_resource *resource, int version, bool kill)
 {
-    bool is_address = sim_is_address(thing->name);
+    bool is_address = sim_is_address_resource(resource->name);
 
-    /* Without a disk no command starts. The guardian removes an address itself. */
+    /* No command can start while the disk hangs, but the guardian removes addresses itself. */
     if (sim->node[node].disk_hangs && !is_address) {
         return false;
     }
-    exec_replace(sim, node, thing->name, UINT64_MAX);
-    if (thing->outside && !sim_is_stopped(thing)) {
-        return !guard_of(sim, node)->checks_ports;
+    exec_cancel_older_commands(sim, node, resource->name, UINT64_MAX);
+    if (resource->outside && !sim_is_resource_stopped(resource)) {
+        return !get_guardian(sim, node)->checks_ports;
     }
-    if (sim_is_stopped(thing) || edit_model_hides(thing, version)) {
+    if (sim_is_resource_stopped(resource) || edit_model_is_other_version(resource, version)) {
         return true;
     }
-    if (is_address || (kill && !thing->survives_kill)) {
-        model_set(sim, node, thing, false);
+    if (is_address || (kill && !resource->survives_kill)) {
+        model_set_resource_state(sim, node, resource, false);
     } else {
-        lifecycle_stop(sim, node, thing, kill);
+        lifecycle_stop_resource(sim, node, resource, kill);
     }
-    return sim_is_stopped(thing);
+    return sim_is_resource_stopped(resource);
 }
 
-/* A stop halts at the first resource that remains; a kill does not. False: something remains. */
-static bool run_stop_list(struct sim *sim, int node)
+/* Runs the guardian's stop commands, and returns false if a resource is still running. A normal
+ * stop ends at the first such resource; a kill continues. */
+static bool run_guardian_stop_commands(struct sim *sim, int node)
 {
-    const struct sim_guard *guard = guard_of(sim, node);
+    const struct sim_guard *guard = get_guardian(sim, node);
     struct sim_node *at = &sim->node[node];
     bool stopped = true;
 
     sim->inside->starts[node] = false;
     for (int i = 0; i < guard->n_stops && (stopped || guard->kills); i++) {
-        stopped =
-            stop_thing(sim, node, &at->thing[guard->stop[i]], guard->version[i], guard->kills) &&
-            stopped;
+        stopped = stop_resource(
+                      sim, node, &at->resource[guard->stop[i]], guard->version[i], guard->kills) &&
+                  stopped;
     }
-    stopped = stopped && (!guard->syncs || !at->dirty || lifecycle_sync(sim, node));
-    availability_count(sim, SERVE_BY_COMMAND);
+    stopped = stopped && (!guard->syncs || !at->dirty || lifecycle_flush_cached_writes(sim, node));
+    availability_update(sim, SERVE_BY_COMMAND);
     return stopped;
 }
 
-static void end_attempt(struct sim *sim, int node, bool stopped)
+static void finish_guardian_stop_attempt(struct sim *sim, int node, bool stopped)
 {
-    struct sim_guard *guard = guard_of(sim, node);
+    struct sim_guard *guard = get_guardian(sim, node);
     bool is_first = !guard->failed;
 
     if (stopped) {
         queue_stop_timer(sim, &guard->watchdog);
     } else if (sim->inside->setup.times.watchdog_ms > 0) {
-        let_watchdog_expire(sim, node);
+        sim_guardian_schedule_watchdog_reset(sim, node);
     } else {
-        sim_excuse(sim, node);
+        sim_exempt_from_split_brain_check(sim, node);
     }
-    disarm(sim, node);
+    disarm_guardian(sim, node);
     if (!stopped) {
         guard->failed = guard->kills = true;
-        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + STOP_LIST_RETRY_MS);
+        set_guardian_or_watchdog_timer(
+            sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + STOP_LIST_RETRY_MS);
     }
     if (is_first) {
-        sim_guard_tell(sim, SIM_TRACE_GUARD, node, false);
+        trace_guardian_event(sim, SIM_TRACE_GUARD, node, false);
     }
 }
 
-/* The guardian's deadline has come, or its stop, its kill or its next attempt takes effect. */
-static void fire(struct sim *sim, struct event *event)
+/* Handles the guardian's timer: begins to stop the service at the deadline, or continues to. */
+static void advance_guardian_service_stop(struct sim *sim, struct event *event)
 {
     int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
-    struct sim_guard *guard = guard_of(sim, node);
-    int64_t stop_ms = sim->guard_ms < GUARD_STOP_MS ? sim->guard_ms : GUARD_STOP_MS;
+    struct sim_guard *guard = get_guardian(sim, node);
+    int64_t guard_ms = sim->inside->setup.times.guardian_ms;
+    int64_t stop_ms = guard_ms < GUARD_STOP_MS ? guard_ms : GUARD_STOP_MS;
 
     if (sim->node[node].hung) {
         event->parked = true;
     } else if (!guard->firing && !guard->failed) {
         guard->firing = true;
-        sim_guard_tell(sim, SIM_TRACE_GUARD, node, true);
-        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + stop_ms);
-    } else if (run_stop_list(sim, node)) {
-        end_attempt(sim, node, true);
+        trace_guardian_event(sim, SIM_TRACE_GUARD, node, true);
+        set_guardian_or_watchdog_timer(
+            sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + stop_ms);
+    } else if (run_guardian_stop_commands(sim, node)) {
+        finish_guardian_stop_attempt(sim, node, true);
     } else if (guard->kills) {
-        end_attempt(sim, node, false);
+        finish_guardian_stop_attempt(sim, node, false);
     } else {
         guard->kills = true;
-        set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + sim->guard_ms - stop_ms);
+        set_guardian_or_watchdog_timer(
+            sim, &guard->timer, EVENT_GUARDIAN, node, sim->now_ms + guard_ms - stop_ms);
     }
 }
 
-void sim_guardian_due(struct sim *sim, struct event *event)
+void sim_guardian_on_timer(struct sim *sim, struct event *event)
 {
     if (event->kind == EVENT_GUARDIAN) {
-        fire(sim, event);
+        advance_guardian_service_stop(sim, event);
     } else {
         int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
 
-        queue_stop_timer(sim, &guard_of(sim, node)->watchdog);
-        reset(sim, node);
+        queue_stop_timer(sim, &get_guardian(sim, node)->watchdog);
+        model_power_off(sim, node);
+        availability_update(sim, SERVE_BY_FAULT);
+        trace_guardian_event(sim, SIM_TRACE_RESET, node, false);
     }
 }
 
-bool sim_guardian_overdue(const struct sim *sim, int node)
+bool sim_guardian_is_past_deadline(const struct sim *sim, int node)
 {
-    const struct sim_guard *guard = guard_of(sim, node);
-    const struct event *event = guard->armed ? queue_find((struct sim *)sim, guard->timer) : NULL;
+    const struct sim_guard *guard = get_guardian(sim, node);
+    const struct event *event =
+        guard->armed ? queue_find_event((struct sim *)sim, guard->timer) : NULL;
 
     return event != NULL && sim->node[node].hung &&
            (guard->firing || event->deadline_ms <= sim->now_ms);
@@ -195,181 +196,179 @@ bool sim_guardian_overdue(const struct sim *sim, int node)
 
 void sim_guardian_kill(struct sim *sim, int node)
 {
-    struct sim_guard *guard = guard_of(sim, node);
+    struct sim_guard *guard = get_guardian(sim, node);
 
-    if (guard->there && (guard->armed || guard->failed)) {
+    if (guard->running && (guard->armed || guard->failed)) {
         guard->saved = true;
-        let_watchdog_expire(sim, node);
+        sim_guardian_schedule_watchdog_reset(sim, node);
     }
-    disarm(sim, node);
-    guard->there = false;
+    disarm_guardian(sim, node);
+    guard->running = false;
     guard->killed = true;
-    availability_count(sim, SERVE_BY_FAULT);
+    availability_update(sim, SERVE_BY_FAULT);
 }
 
 bool sim_guardian_is_dead(const struct sim *sim, int node)
 {
-    return sim->peers && guard_of(sim, node)->killed;
+    return sim->peers && get_guardian(sim, node)->killed;
 }
 
-void sim_guardian_node_hangs(struct sim *sim, int node)
+void sim_guardian_on_node_resume(struct sim *sim, int node)
 {
-    let_watchdog_expire(sim, node);
-}
+    struct sim_guard *guard = get_guardian(sim, node);
 
-void sim_guardian_node_goes_on(struct sim *sim, int node)
-{
-    struct sim_guard *guard = guard_of(sim, node);
-
-    guard->woken = guard->woken || sim_guardian_overdue(sim, node);
+    guard->resumed_late = guard->resumed_late || sim_guardian_is_past_deadline(sim, node);
     guard->resumed_ms = sim->now_ms;
-    if (guard->there && !guard->failed) {
+    if (guard->running && !guard->failed) {
         queue_stop_timer(sim, &guard->watchdog);
     }
 }
 
-void sim_guardian_node_off(struct sim *sim, int node)
+void sim_guardian_on_node_power_off(struct sim *sim, int node)
 {
-    struct sim_guard *guard = guard_of(sim, node);
+    struct sim_guard *guard = get_guardian(sim, node);
 
     queue_stop_timer(sim, &guard->watchdog);
-    disarm(sim, node);
-    guard->there = guard->saved = false;
+    disarm_guardian(sim, node);
+    guard->running = guard->saved = false;
 }
 
-void sim_guardian_node_boots(struct sim *sim, int node)
+void sim_guardian_on_node_boot(struct sim *sim, int node)
 {
-    guard_of(sim, node)->there = sim->inside->setup.guardian;
-    guard_of(sim, node)->killed = false;
+    get_guardian(sim, node)->running = sim->inside->setup.guardian;
+    get_guardian(sim, node)->killed = false;
 }
 
-/* ---- What its Baton says to it --------------------------------------------------------------- */
+/* ---- Requests from the daemon ---- */
 
-static void set_stop_list(struct sim *sim, int node, const char *list)
+static void set_guardian_stop_commands(struct sim *sim, int node, const char *list)
 {
-    struct sim_guard *guard = guard_of(sim, node);
+    struct sim_guard *guard = get_guardian(sim, node);
     struct stop_list_line line;
 
-    guard->syncs = stop_list_has(list, "share");
-    guard->checks_ports = stop_list_has(list, "ports");
+    guard->syncs = stop_list_has_header_key(list, "share");
+    guard->checks_ports = stop_list_has_header_key(list, "ports");
     guard->n_stops = 0;
-    while (guard->n_stops < SIM_THINGS_MAX && stop_list_read_line(&list, &line)) {
-        bool is_thing = strcmp(line.key, "resource") == 0 || strcmp(line.key, "disk") == 0;
-        const struct sim_thing *thing = NULL;
+    while (guard->n_stops < SIM_RESOURCES_MAX && stop_list_read_header_line(&list, &line)) {
+        bool is_resource = strcmp(line.key, "resource") == 0 || strcmp(line.key, "disk") == 0;
+        const struct sim_resource *resource = NULL;
         char name[SIM_NAME_MAX];
 
-        if (is_thing) {
+        if (is_resource) {
             text_copy(name, sizeof name, line.value);
-            guard->version[guard->n_stops] = (uint8_t)edit_model_cut_version(name);
-            thing = model_thing(sim, node, name);
+            guard->version[guard->n_stops] = (uint8_t)edit_model_strip_version_suffix(name);
+            resource = model_get_or_create_resource(sim, node, name);
         }
-        if (thing != NULL) {
-            guard->stop[guard->n_stops++] = (uint8_t)(thing - sim->node[node].thing);
+        if (resource != NULL) {
+            guard->stop[guard->n_stops++] = (uint8_t)(resource - sim->node[node].resource);
         }
     }
 }
 
-void sim_guardian_start(struct sim *sim, struct event *event, const struct world_request *request)
+void sim_guardian_start_request(
+    struct sim *sim, struct event *event, const struct world_request *request)
 {
     event->kind = EVENT_GUARD;
     event->op = (uint8_t)request->u.guard.op;
-    event->from = event->to = (int8_t)sim_instance_place(sim_instance_of(sim, event));
-    queue_more(event, "");
+    event->to = event->from;
+    queue_alloc_payload(event, "");
     if (event->instance == 0 || !sim->inside->setup.guardian) {
-        sim_response_set(event, END_UNASKED, "there is no guardian");
-        sim_response_no(sim, event, END_UNASKED);
+        sim_response_finish_with_text(sim, event, END_UNKNOWN_TEXT, "no guardian is configured");
         return;
     }
     event->node = (int8_t)(event->instance - 1);
-    if (request->u.guard.op == WORLD_GUARD_ARM && !guard_of(sim, event->node)->firing) {
-        set_stop_list(sim, event->node, request->u.guard.stop_list);
+    if (request->u.guard.op == WORLD_GUARD_ARM && !get_guardian(sim, event->node)->firing) {
+        set_guardian_stop_commands(sim, event->node, request->u.guard.stop_list);
     }
     event->value = request->u.guard.until_ms;
-    event->more->seq = request->u.guard.epoch;
+    event->payload->seq = request->u.guard.epoch;
     event->effect = request->u.guard.op != WORLD_GUARD_ASK;
-    sim_response_set_out(sim, event, sim->now_ms + GUARD_WORD_MS);
+    sim_response_schedule_execution(sim, event, sim->now_ms + GUARD_REQUEST_MS);
 }
 
-static void sim_guard_arm(
+static void arm_guardian(
     struct sim *sim, uint64_t number, int node, int64_t until_ms, int64_t epoch)
 {
-    struct sim_guard *guard = guard_of(sim, node);
-    int64_t true_ms = sim_instance_true_ms(&sim->instance[1 + node], until_ms);
+    struct sim_guard *guard = get_guardian(sim, node);
+    int64_t true_ms = sim_daemon_clock_to_true_time(&sim->instance[1 + node], until_ms);
 
     guard->armed = true;
     guard->killed = guard->kills = guard->failed = false;
     queue_stop_timer(sim, &guard->watchdog);
     guard->until_ms = until_ms;
     guard->epoch = epoch;
-    set_timer(sim, &guard->timer, EVENT_GUARDIAN, node, true_ms);
+    set_guardian_or_watchdog_timer(sim, &guard->timer, EVENT_GUARDIAN, node, true_ms);
     if (true_ms <= sim->now_ms) {
-        sim_response_set(
-            queue_find(sim, number), END_SAID_NO, "too late: it stops the service now");
+        sim_response_set_result(
+            queue_find_event(sim, number), END_FAIL_TEXT,
+            "too late: the deadline has passed, so the guardian stops the service now");
     } else {
-        sim_response_set(queue_find(sim, number), END_SAID, "armed");
+        sim_response_set_result(queue_find_event(sim, number), END_OK_TEXT, "armed");
     }
 }
 
-void sim_guardian_work(struct sim *sim, struct event *event)
+void sim_guardian_handle_request(struct sim *sim, struct event *event)
 {
     int node = event->node; /* NOLINT(*-signed-char-misuse,cert-str34-c) */
-    struct sim_guard *guard = guard_of(sim, node);
+    struct sim_guard *guard = get_guardian(sim, node);
     enum world_guard_op op = (enum world_guard_op)event->op;
     uint64_t number = event->number;
 
     event->effect = false;
-    if (!guard->there) { /* its Baton starts another one */
-        guard->there = true;
+    if (!guard->running) { /* the daemon starts a new guardian */
+        guard->running = true;
         queue_stop_timer(sim, &guard->watchdog);
         if (guard->saved) {
             guard->saved = false;
-            sim_guard_arm(sim, number, node, guard->until_ms, guard->epoch);
-            event = queue_find(sim, number);
+            arm_guardian(sim, number, node, guard->until_ms, guard->epoch);
+            event = queue_find_event(sim, number);
         }
     }
     if (op == WORLD_GUARD_ASK) {
         event->value = guard->until_ms;
-        sim_response_set(
-            event, guard->armed ? END_SAID : END_SAID_NO, guard->armed ? "armed" : "not armed");
+        sim_response_set_result(
+            event, guard->armed ? END_OK_TEXT : END_FAIL_TEXT,
+            guard->armed ? "armed" : "not armed");
     } else if (guard->firing) {
-        sim_response_set(event, END_SAID_NO, "too late: it is stopping the service");
+        sim_response_set_result(
+            event, END_FAIL_TEXT, "too late: the guardian is already stopping the service");
     } else if (op == WORLD_GUARD_ARM) {
-        sim_guard_arm(sim, number, node, event->value, event->more->seq);
+        arm_guardian(sim, number, node, event->value, event->payload->seq);
     } else {
-        disarm(sim, node);
+        disarm_guardian(sim, node);
         queue_stop_timer(sim, &guard->watchdog);
-        sim_response_set(event, END_SAID, "disarmed");
+        sim_response_set_result(event, END_OK_TEXT, "disarmed");
     }
-    sim_response_back(sim, queue_find(sim, number));
+    sim_response_send(sim, queue_find_event(sim, number));
 }
 
 /* ---- The fencing token of a grant ------------------------------------------------------------ */
 
-void sim_fencing_token_work(struct sim *sim, struct event *event)
+void sim_fencing_token_handle_request(struct sim *sim, struct event *event)
 {
-    struct world_fencing_token *there = &sim->node[event->node].fencing_token,
-                               *wanted = &event->more->fencing_token;
+    struct world_fencing_token *stored = &sim->node[event->node].fencing_token,
+                               *wanted = &event->payload->fencing_token;
     bool writes = event->op == WORLD_FENCING_TOKEN_WRITE, fails, older;
 
-    older = there->epoch < wanted->epoch ||
-            (there->epoch == wanted->epoch && there->token == wanted->token);
+    older = stored->epoch < wanted->epoch ||
+            (stored->epoch == wanted->epoch && stored->token == wanted->token);
     fails = event->injected == SIM_ACTION_FAILS || event->injected == SIM_ACTION_DENIES;
     event->effect = false;
     event->code = -1;
     if (writes && older && event->injected != SIM_ACTION_FAILS &&
         event->injected != SIM_ACTION_LIES) {
-        *there = *wanted;
+        *stored = *wanted;
     }
     if (fails) {
-        sim_response_set(event, END_UNASKED, "token.write fails");
+        sim_response_set_result(event, END_UNKNOWN_TEXT, "token.write fails");
         return;
     }
     if (writes && event->injected == SIM_ACTION_LIES) {
-        sim_response_set(event, END_SAID, "epoch %" PRId64, wanted->epoch);
+        sim_response_set_result(event, END_OK_TEXT, "epoch %" PRId64, wanted->epoch);
         return;
     }
-    *wanted = *there;
-    sim_response_set(
-        event, !writes || older ? END_SAID : END_SAID_NO, "epoch %" PRId64 "%s", there->epoch,
-        writes && !older ? " stands there" : "");
+    *wanted = *stored;
+    sim_response_set_result(
+        event, !writes || older ? END_OK_TEXT : END_FAIL_TEXT, "epoch %" PRId64 "%s", stored->epoch,
+        writes && !older ? " is already stored" : "");
 }

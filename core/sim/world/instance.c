@@ -1,82 +1,86 @@
-/* The instances: a struct world's calls; each one's clock, hanging and being killed. */
+/* Implements struct world for each simulated daemon, with its clock, suspension and death. */
 #include "base/memory.h"
 #include "internal.h"
 
 #include <assert.h>
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
-static struct sim_instance *instance_of(struct world *world)
+static struct sim_instance *sim_daemon_from_io_interface(struct world *world)
 {
     return (struct sim_instance *)world;
 }
 
-static int node_of(const struct sim_instance *instance)
+static int get_simulated_daemon_node(const struct sim_instance *instance)
 {
     return instance->place < SIM_NODE ? GROUP_NOBODY : instance->place - SIM_NODE;
 }
 
-int sim_instance_place(const struct sim_instance *instance)
+int sim_daemon_get_host(const struct sim_instance *instance)
 {
-    return model_real_place(instance->sim, instance->place);
+    return model_resolve_controller_host(instance->sim, instance->place);
 }
 
-bool sim_instance_disk_is_full(const struct sim_instance *instance)
+bool sim_daemon_disk_is_full(const struct sim_instance *instance)
 {
-    int place = sim_instance_place(instance);
+    int place = sim_daemon_get_host(instance);
 
     return instance->disk_full ||
            (place >= SIM_NODE && instance->sim->node[place - SIM_NODE].disk_full);
 }
 
-/* ---- Its clock ----------------------------------------------------------------------------- */
+/* ---- The daemon's clock ---- */
 
 static int64_t sim_world_now_ms(struct world *world)
 {
-    const struct sim_instance *instance = instance_of(world);
+    const struct sim_instance *instance = sim_daemon_from_io_interface(world);
 
     return instance->place < SIM_NODE
                ? instance->sim->now_ms
-               : model_clock_ms(instance->sim, node_of(instance), instance->sim->now_ms);
+               : model_clock_ms(
+                     instance->sim, get_simulated_daemon_node(instance), instance->sim->now_ms);
 }
 
-/* Rounding apart, the inverse of model_clock_ms: the first moment at which it shows that. */
-static int64_t node_true_ms(const struct sim *sim, int node, int64_t its_ms)
+/* Returns the first simulation time at which the node's drifting clock shows `local_ms`. */
+static int64_t node_clock_to_true_time(const struct sim *sim, int node, int64_t local_ms)
 {
     const struct sim_node *at = &sim->node[node];
     int64_t then_ms = at->clock_at_ms + at->clock_ms - at->jumped_ms, true_ms;
 
     true_ms =
-        at->clock_at_ms + (int64_t)ceil((double)(its_ms - then_ms) / (1 + at->drift_ppm / 1e6));
-    while (model_clock_ms(sim, node, true_ms) < its_ms) {
+        at->clock_at_ms + (int64_t)ceil((double)(local_ms - then_ms) / (1 + at->drift_ppm / 1e6));
+    while (model_clock_ms(sim, node, true_ms) < local_ms) {
         true_ms++;
     }
-    while (model_clock_ms(sim, node, true_ms - 1) >= its_ms) {
+    while (model_clock_ms(sim, node, true_ms - 1) >= local_ms) {
         true_ms--;
     }
     return true_ms;
 }
 
-int64_t sim_instance_true_ms(const struct sim_instance *instance, int64_t its_ms)
+int64_t sim_daemon_clock_to_true_time(const struct sim_instance *instance, int64_t local_ms)
 {
-    return instance->place < SIM_NODE ? its_ms
-                                      : node_true_ms(instance->sim, node_of(instance), its_ms);
+    return instance->place < SIM_NODE
+               ? local_ms
+               : node_clock_to_true_time(
+                     instance->sim, get_simulated_daemon_node(instance), local_ms);
 }
 
-static bool ends_at_deadline(const struct event *event)
+static bool request_ends_at_deadline(const struct event *event)
 {
-    return event->phase != PHASE_WORKS && event->heap_at >= 0 && event->kind != EVENT_RECORD &&
+    return event->phase != PHASE_EXECUTE && event->heap_at >= 0 && event->kind != EVENT_RECORD &&
            event->at_ms == event->deadline_ms;
 }
 
-void sim_instance_clock_changed(struct sim *sim, int node, const struct sim_node *before)
+void sim_daemon_on_clock_change(struct sim *sim, int node, const struct sim_node *before)
 {
     struct sim_node after = sim->node[node];
     int i;
 
     for (i = 0; sim->peers && i < sim->queue->n_events; i++) {
         struct event *event = &sim->queue->event[i];
-        int64_t its_ms;
+        int64_t local_ms;
         bool ends;
 
         if (event->phase == PHASE_FREE || event->instance != 1 + node ||
@@ -84,13 +88,13 @@ void sim_instance_clock_changed(struct sim *sim, int node, const struct sim_node
             continue;
         }
         sim->node[node] = *before;
-        its_ms = model_clock_ms(sim, node, event->deadline_ms);
+        local_ms = model_clock_ms(sim, node, event->deadline_ms);
         sim->node[node] = after;
-        ends = ends_at_deadline(event);
-        event->deadline_ms = node_true_ms(sim, node, its_ms);
+        ends = request_ends_at_deadline(event);
+        event->deadline_ms = node_clock_to_true_time(sim, node, local_ms);
         if (ends) {
-            queue_take(sim, event);
-            queue_put(
+            queue_unschedule(sim, event);
+            queue_insert(
                 sim, event, event->deadline_ms > sim->now_ms ? event->deadline_ms : sim->now_ms);
         }
     }
@@ -98,60 +102,52 @@ void sim_instance_clock_changed(struct sim *sim, int node, const struct sim_node
 
 static int64_t sim_world_wall_ms(struct world *world)
 {
-    return model_wall_ms(instance_of(world)->sim, node_of(instance_of(world)));
+    return model_wall_ms(
+        sim_daemon_from_io_interface(world)->sim,
+        get_simulated_daemon_node(sim_daemon_from_io_interface(world)));
 }
 
 static uint64_t sim_world_random_number(struct world *world)
 {
-    return model_random(&instance_of(world)->sim->random_state);
+    return sim_random(&sim_daemon_from_io_interface(world)->sim->random_state);
 }
 
-/* ---- What it asks for ------------------------------------------------------------------------ */
+/* ---- Requests ---- */
 
-/* A new daemon has taken the instance. */
-static void sim_world_begin(struct sim_instance *instance)
-{
-    sim_account(instance->sim);
-    if (instance->place >= SIM_NODE && !sim_instance_waits(instance)) {
-        availability_wakes(instance->sim, instance);
-    }
-    instance->killed = false;
-}
-
-static uint64_t sim_world_start(
+static uint64_t sim_world_start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct sim_instance *instance = instance_of(world);
+    struct sim_instance *instance = sim_daemon_from_io_interface(world);
 
-    if (instance->killed) {
-        sim_world_begin(instance);
+    if (instance->killed) { /* this is the first request of the killed daemon's successor */
+        sim_update_availability_counters(instance->sim);
+        if (instance->place >= SIM_NODE && !sim_daemon_is_suspended(instance)) {
+            availability_discount_daemon_pause(instance->sim, instance);
+        }
+        instance->killed = false;
     }
     return sim_request_start(instance, request, done, arg);
 }
 
-/* What a node was told to do it does all the same; a process on the controller's own machine
- * is killed. */
-static void sim_world_let_go(struct sim *sim, struct event *event)
+/* A command that was sent to a node still takes effect; a process on the daemon's own machine is
+ * killed. */
+static void sim_world_cancel_request(struct world *world, uint64_t request)
 {
-    if (event->phase == PHASE_WORKS && event->effect && event->from != event->to) {
+    struct sim *sim = sim_daemon_from_io_interface(world)->sim;
+    struct event *event = queue_find_event(sim, request);
+
+    if (event == NULL || event->kind == EVENT_RECORD) {
+        return;
+    }
+    if (event->phase == PHASE_EXECUTE && event->effect && event->from != event->to) {
         event->u.done = NULL;
     } else {
-        queue_free(sim, event);
+        queue_free_event(sim, event);
     }
 }
 
-static void sim_world_cancel(struct world *world, uint64_t request)
-{
-    struct sim *sim = instance_of(world)->sim;
-    struct event *event = queue_find(sim, request);
-
-    if (event != NULL && event->kind != EVENT_RECORD) {
-        sim_world_let_go(sim, event);
-    }
-}
-
-/* One block for memory_free, with the start records behind the array. */
-static struct group_record *copy_records(const struct group_record *records, int count)
+/* Copies journal records and their start_record strings into one block for memory_free. */
+static struct group_record *copy_journal_records(const struct group_record *records, int count)
 {
     size_t size = (size_t)count * sizeof records[0];
     struct group_record *copy;
@@ -160,7 +156,7 @@ static struct group_record *copy_records(const struct group_record *records, int
     for (int i = 0; i < count; i++) {
         size += records[i].start_record != NULL ? strlen(records[i].start_record) + 1 : 0;
     }
-    copy = memory_zeroed(1, size);
+    copy = memory_calloc(1, size);
     texts = (char *)(copy + count);
     for (int i = 0; i < count; i++) {
         copy[i] = records[i];
@@ -173,84 +169,98 @@ static struct group_record *copy_records(const struct group_record *records, int
     return copy;
 }
 
-/* ---- What it writes down ------------------------------------------------------------------- */
+/* ---- Journal and log ---- */
 
-static void sim_world_record(
+static void sim_world_write_journal_records(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
-    struct sim_instance *instance = instance_of(world);
+    struct sim_instance *instance = sim_daemon_from_io_interface(world);
     struct sim *sim = instance->sim;
-    struct event *event = queue_new(sim);
+    struct event *event = queue_new_event(sim);
 
     (void)group;
     (void)names;
     assert(count > 0);
     event->kind = EVENT_RECORD;
-    event->phase = PHASE_ANSWERS;
+    event->phase = PHASE_RESPOND;
     event->instance = (int8_t)(instance - sim->instance);
     event->u.recorded = done;
     event->arg = arg;
     event->lost = instance->killed;
-    queue_more(event, "");
-    event->more->n_records = count;
-    event->more->seq = records[count - 1].seq;
+    queue_alloc_payload(event, "");
+    event->payload->n_records = count;
+    event->payload->seq = records[count - 1].seq;
     if (sim->on_trace != NULL && !event->lost) {
-        event->more->record = copy_records(records, count);
+        event->payload->record = copy_journal_records(records, count);
     }
-    queue_put(sim, event, sim->now_ms + (event->lost ? 0 : sim->record_ms));
+    queue_insert(sim, event, sim->now_ms + (event->lost ? 0 : sim->record_ms));
 }
 
-static void sim_world_observe(
+static void sim_world_trace_probe_result(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
-    struct sim *sim = instance_of(world)->sim;
-    struct sim_trace trace = {.kind = SIM_TRACE_OBSERVED, .place = instance_of(world)->place};
+    struct sim *sim = sim_daemon_from_io_interface(world)->sim;
+    struct sim_trace trace = {
+        .kind = SIM_TRACE_OBSERVED,
+        .place = sim_daemon_from_io_interface(world)->place,
+        .node = names_find(NODES_OF(sim), node),
+        .probe = probe,
+        .outcome = outcome,
+        .detail = detail};
 
     (void)group;
     (void)latency_us;
-    if (sim->on_trace == NULL) {
-        return;
+    sim_emit_trace(sim, &trace);
+}
+
+/* Appends a log line with a timestamp to sim->trace. */
+static void append_log_line_to_trace(struct sim *sim, int place, const struct world_log *log)
+{
+    char line[1200];
+    size_t wanted;
+
+    snprintf(
+        line, sizeof line, "%s%s%s: %s", sim->peers ? sim_host_name(sim, place) : "",
+        sim->peers ? " " : "", log->event, log->text);
+    wanted = sim->trace_len + strlen(line) + 40;
+    if (wanted > sim->trace_size) {
+        sim->trace_size = wanted < 65536 ? 65536 : wanted * 2;
+        sim->trace = memory_resize(sim->trace, sim->trace_size);
     }
-    trace.node = names_find(NODES_OF(sim), node);
-    trace.probe = probe;
-    trace.outcome = outcome;
-    trace.detail = detail;
-    sim->on_trace(sim->on_trace_arg, &trace);
+    sim->trace_len += (size_t)snprintf(
+        sim->trace + sim->trace_len, sim->trace_size - sim->trace_len, "%7.2f %s\n",
+        (double)sim->now_ms / 1000, line);
 }
 
 static void sim_world_log_line(struct world *world, const struct world_log *line)
 {
-    const struct sim_instance *instance = instance_of(world);
+    const struct sim_instance *instance = sim_daemon_from_io_interface(world);
     struct sim *sim = instance->sim;
     struct sim_trace trace = {.kind = SIM_TRACE_LOG, .place = instance->place, .log = line};
 
-    if (line->level >= sim->trace_level) {
-        sim_say(
-            sim, "%s%s%s: %s", sim->peers ? sim_place_name(sim, instance->place) : "",
-            sim->peers ? " " : "", line->event, line->text);
+    if (sim->trace_on && line->level >= sim->trace_level) {
+        append_log_line_to_trace(sim, instance->place, line);
     }
-    if (sim->on_trace != NULL) {
-        trace.node = names_find(NODES_OF(sim), line->node);
-        sim->on_trace(sim->on_trace_arg, &trace);
-    }
+    trace.node = names_find(NODES_OF(sim), line->node);
+    sim_emit_trace(sim, &trace);
 }
 
 static const struct world_ops instance_ops = {
     .now_ms = sim_world_now_ms,
     .wall_ms = sim_world_wall_ms,
     .random = sim_world_random_number,
-    .start = sim_world_start,
-    .cancel = sim_world_cancel,
-    .record = sim_world_record,
-    .observe = sim_world_observe,
+    .start = sim_world_start_request,
+    .cancel = sim_world_cancel_request,
+    .record = sim_world_write_journal_records,
+    .observe = sim_world_trace_probe_result,
     .log = sim_world_log_line,
 };
 
-/* ---- Life ---------------------------------------------------------------------------------- */
+/* ---- Startup, suspension and death of a daemon ---- */
 
-void sim_instances_open(struct sim *sim)
+void sim_daemons_init(struct sim *sim)
 {
     int i;
 
@@ -262,53 +272,54 @@ void sim_instances_open(struct sim *sim)
     sim->instance[SIM_INSTANCES - 1].place = SIM_CONTROLLER2;
 }
 
-static struct sim_instance *find_instance(const struct sim *sim, int place)
+static struct sim_instance *find_simulated_daemon(const struct sim *sim, int place)
 {
     assert(place < SIM_NODE || (sim->peers && place < SIM_NODE + sim->n_nodes));
-    return &((struct sim *)sim)->instance[sim_instance_index(place)];
+    return &((struct sim *)sim)->instance[sim_daemon_index(place)];
 }
 
-struct world *sim_instance_world(struct sim *sim, int place)
+struct world *sim_daemon_io_interface(struct sim *sim, int place)
 {
-    return &find_instance(sim, place)->world;
+    return &find_simulated_daemon(sim, place)->world;
 }
 
-uint32_t sim_machine(const struct sim *sim, int place)
+uint32_t sim_machine_boot_id(const struct sim *sim, int place)
 {
     return (uint32_t)(place >= SIM_NODE ? sim->node[place - SIM_NODE].boots : 0) * SIM_PLACES +
            (uint32_t)place + 1;
 }
 
-bool sim_hangs(const struct sim *sim, int place)
+bool sim_is_daemon_hung(const struct sim *sim, int place)
 {
-    const struct sim_instance *instance = find_instance(sim, place);
+    const struct sim_instance *instance = find_simulated_daemon(sim, place);
 
-    return sim_instance_waits(instance) ||
-           (sim_instance_place(instance) >= SIM_NODE &&
-            sim->node[sim_instance_place(instance) - SIM_NODE].hung);
+    return sim_daemon_is_suspended(instance) ||
+           (sim_daemon_get_host(instance) >= SIM_NODE &&
+            sim->node[sim_daemon_get_host(instance) - SIM_NODE].hung);
 }
 
-void sim_instance_hang(struct sim_instance *instance, bool hung, bool stopped)
+void sim_daemon_set_suspended(struct sim_instance *instance, bool hung, bool stopped)
 {
-    bool waited = sim_instance_waits(instance),
+    bool waited = sim_daemon_is_suspended(instance),
          away = waited || (instance->killed && instance->sim->peers);
 
     if (waited && !hung && !stopped) {
         if (!instance->sim->peers || !instance->killed) {
-            availability_wakes(instance->sim, instance);
+            availability_discount_daemon_pause(instance->sim, instance);
         }
         instance->hung = instance->stopped = false;
-        sim_response_resume(instance->sim, instance);
+        sim_response_resume_requests(instance->sim, instance, GROUP_NOBODY);
+        sim_store_retry_etcd_requests(instance->sim);
         return;
     }
     instance->hung = hung;
     instance->stopped = stopped;
-    if (!away && sim_instance_waits(instance)) {
+    if (!away && sim_daemon_is_suspended(instance)) {
         instance->away_ms = instance->sim->now_ms;
     }
 }
 
-void sim_end_records(struct sim *sim, int place)
+void sim_abort_pending_journal_writes(struct sim *sim, int place)
 {
     int i;
 
@@ -316,40 +327,34 @@ void sim_end_records(struct sim *sim, int place)
         struct event *event = &sim->queue->event[i];
 
         if (event->phase != PHASE_FREE && event->kind == EVENT_RECORD &&
-            event->instance == sim_instance_index(place)) {
+            event->instance == sim_daemon_index(place)) {
             event->lost = !event->applied;
-            queue_take(sim, event);
-            sim_response_written(sim, event);
+            queue_unschedule(sim, event);
+            sim_response_finish_journal_write(sim, event);
         }
     }
 }
 
-static void kill_record(struct sim_instance *instance, struct event *event, bool keep)
+static void commit_or_drop_journal_write(
+    struct sim_instance *instance, struct event *event, bool keep)
 {
     struct sim *sim = instance->sim;
-    struct sim_trace trace = {
-        .kind = SIM_TRACE_RECORD, .place = instance->place, .node = GROUP_NOBODY};
 
     if (event->lost || event->applied) {
         return;
     }
-    event->lost = !keep || sim_instance_disk_is_full(instance);
+    event->lost = !keep || sim_daemon_disk_is_full(instance);
     event->applied = !event->lost;
-    event->held = false;
+    event->deferred = false;
     if (event->applied) {
-        instance->records += event->more->n_records;
-        trace.record = event->more->record;
-        trace.n_records = event->more->n_records;
-        if (sim->on_trace != NULL) {
-            sim->on_trace(sim->on_trace_arg, &trace);
-        }
+        sim_response_trace_durable_records(instance, event->payload);
     }
-    queue_take(sim, event);
-    queue_put(sim, event, sim->now_ms);
+    queue_unschedule(sim, event);
+    queue_insert(sim, event, sim->now_ms);
 }
 
-/* The first of those that were made after that. */
-static struct event *next_made(struct sim_instance *instance, uint64_t number)
+/* Returns the daemon's oldest request whose number is greater than `number`, or NULL. */
+static struct event *find_next_request(struct sim_instance *instance, uint64_t number)
 {
     struct sim *sim = instance->sim;
     struct event *next = NULL;
@@ -358,8 +363,8 @@ static struct event *next_made(struct sim_instance *instance, uint64_t number)
     for (i = 0; i < sim->queue->n_events; i++) {
         struct event *event = &sim->queue->event[i];
 
-        if (event->phase != PHASE_FREE && sim_instance_of(sim, event) == instance &&
-            !queue_is_nobodys(event) && event->number > number &&
+        if (event->phase != PHASE_FREE && sim_daemon_for_event(sim, event) == instance &&
+            !queue_is_internal_timer(event) && event->number > number &&
             (next == NULL || event->number < next->number)) {
             next = event;
         }
@@ -367,27 +372,27 @@ static struct event *next_made(struct sim_instance *instance, uint64_t number)
     return next;
 }
 
-void sim_kill(struct sim *sim, int place, bool keep_records)
+void sim_kill_daemon(struct sim *sim, int place, bool keep_records)
 {
-    struct sim_instance *instance = find_instance(sim, place);
+    struct sim_instance *instance = find_simulated_daemon(sim, place);
     struct event *event;
     uint64_t number = 0;
 
-    sim_account(sim);
-    if (sim->peers && !instance->killed && !sim_instance_waits(instance)) {
+    sim_update_availability_counters(sim);
+    if (sim->peers && !instance->killed && !sim_daemon_is_suspended(instance)) {
         instance->away_ms = sim->now_ms;
     }
     instance->killed = true;
-    instance->stopped = false; /* the next one is not */
-    sim_consent_forget(sim, instance);
-    while ((event = next_made(instance, number)) != NULL) {
+    instance->stopped = false; /* a restarted daemon does not inherit the suspension */
+    sim_consent_discard_requests(sim, instance);
+    while ((event = find_next_request(instance, number)) != NULL) {
         number = event->number;
         if (event->kind == EVENT_RECORD) {
-            kill_record(instance, event, keep_records);
-        } else if (event->phase == PHASE_WORKS && event->effect && !event->held) {
+            commit_or_drop_journal_write(instance, event, keep_records);
+        } else if (event->phase == PHASE_EXECUTE && event->effect && !event->deferred) {
             event->u.done = NULL; /* a hook's program outlives the daemon that started it */
         } else {
-            queue_free(sim, event);
+            queue_free_event(sim, event);
         }
     }
 }

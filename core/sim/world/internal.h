@@ -1,43 +1,49 @@
-/* What the files of core/sim/world know of one another; nobody else includes it.
+/* Internal declarations of core/sim/world.
  *
- *   sim.c           life and time
- *   instance.c      each daemon's struct world: its calls, its clock, hanging and being killed
- *   queue.c         what is due, by time and then by number
- *   model.c         places, links, nodes and their things
- *   availability.c  who serves, and for how long nobody or too many did
- *   sim_request.c   a request is made: where it goes, and what it finds there
- *   ports.c         which service of a node a request finds at a port
- *   sim_response.c  what it meets on its way, and what its answer says
- *   exec.c          what a command, an address request or a hook does to a node
- *   lifecycle.c     jobs, surviving processes, cached writes and the shutdown of a node
- *   watcher.c       self-fencing
- *   status.c        the answer to a status check
- *   exclusion.c     the invariant that each start is checked against
- *   fault.c         the one table of faults; is one possible here and now?
- *   fault_apply.c   what each does
- *   store.c         the lease store: keys, values, leases and a watch
- *   consent.c       what the Batons of the nodes ask each other
- *   guardian.c      the guardian and the watchdog of each node, and its fencing token
- *   fault_text.c    faults as a scenario writes them and in words
- *   digest.c        a hash of all that decides how it goes on
- *   peers_digest.c  a hash of what there is among peers only
- */
+ *   sim.c            creation, destruction and the virtual clock
+ *   instance.c       each daemon's struct world, its clock, and hanging or killing it
+ *   queue.c          the event queue
+ *   model.c          places, links, nodes and their resources
+ *   edit_model.c     the effect of a configuration edit on the resources
+ *   availability.c   which nodes serve; outage and split brain counters
+ *   sim_request.c    starts a request and routes it to its target
+ *   ports.c          maps a node's ports to its services
+ *   sim_response.c   delivers requests and builds their results
+ *   exec.c           executes commands, address requests and hooks
+ *   lifecycle.c      jobs, surviving processes, cached writes and the shutdown of a node
+ *   replica.c        disks that DRBD replicates
+ *   watcher.c        self-fencing
+ *   status.c         the output of a status check
+ *   exclusion.c      the invariant that each start is checked against
+ *   store.c          the lease store: keys, values, leases and a watch
+ *   consent.c        consent requests between peers
+ *   guardian.c       the guardian, the watchdog and the fencing token of each node
+ *   digest.c         a hash of the state; peers_digest.c adds the state of peer mode
+ *   fault/           the table of faults; validating, applying and formatting a fault */
 #ifndef BATON_SIM_WORLD_INTERNAL_H
 #define BATON_SIM_WORLD_INTERNAL_H
 
 #include "sim/world/sim.h"
 
-#define SIM_WORDS_MAX           96 /* "service:postfix.start" */
+#define SIM_ACTION_MAX          96 /* size of an action name such as "service:postfix.start" */
 #define SIM_INJECTED_FAULTS_MAX 32
-#define SIM_MOVES_MAX           (SIM_THINGS_MAX * 2)
-#define SIM_KNOWN_MAX           (SIM_THINGS_MAX * 2)
-#define SIM_WALL_MS             INT64_C(1767225600000) /* 2026-01-01T00:00:00Z, at time 0 */
+#define SIM_MOVES_MAX           (SIM_RESOURCES_MAX * 2)
+#define SIM_KNOWN_MAX           (SIM_RESOURCES_MAX * 2)
+/* wall clock at time 0: 2026-01-01T00:00:00Z */
+#define SIM_WALL_MS INT64_C(1767225600000)
+
+static inline void sim_emit_trace(struct sim *sim, const struct sim_trace *trace)
+{
+    if (sim->on_trace != NULL) {
+        sim->on_trace(sim->on_trace_arg, trace);
+    }
+}
 
 /* ---- queue.c ----------------------------------------------------------------------------- */
 
 enum event_kind {
     EVENT_SLEEP = 0,
-    EVENT_PROBE, /* tcp, mail, http */
+    EVENT_PROBE, /* a TCP, mail or HTTP probe */
     EVENT_EXEC,
     EVENT_ADDRESS,
     EVENT_HOOK,
@@ -46,100 +52,101 @@ enum event_kind {
     EVENT_PEER,
     EVENT_FENCING_TOKEN,
     EVENT_GUARD,
-    /* no requests: */
-    EVENT_EXPIRE,   /* a lease in the store runs out */
-    EVENT_GUARDIAN, /* a guardian begins to stop the service, or is through */
-    EVENT_WATCHDOG, /* a watchdog was not fed */
+    /* The remaining kinds are internal timers, not requests. */
+    EVENT_EXPIRE,   /* a lease in the simulated etcd expires */
+    EVENT_GUARDIAN, /* a guardian begins or continues to stop the service */
+    EVENT_WATCHDOG, /* a watchdog times out */
 };
 
 enum event_phase {
     PHASE_FREE = 0,
-    PHASE_WORKS,   /* due: it does what it does, and the answer sets out */
-    PHASE_ANSWERS, /* due: the answer is there */
-    PHASE_WAITS, /* for what others do; due: its time is up. TCP: a connection that is held open */
+    PHASE_EXECUTE, /* when the event is due, the request executes and its response is sent */
+    PHASE_RESPOND, /* when the event is due, the request's response is delivered */
+    PHASE_WAIT, /* the request waits for another event or holds a connection, until its timeout */
 };
 
-/* How it ends. Texts are made of it when they are wanted. */
+/* How a request ends. format_result_detail derives the result's text from this value. */
 enum event_end {
     END_DONE = 0,
     END_ANSWERED,
-    END_STATUS,  /* an HTTP status, in `code` */
-    END_REFUSED, /* nobody listens at the port */
-    END_BROKEN,  /* it answers, and does no work */
-    END_LET_GO,  /* a connection was held open, and the service ended it */
-    END_SILENT,  /* no answer until the deadline */
-    END_LATE,    /* it came too late */
-    END_NO,      /* what was asked is not so */
-    END_REFUSES, /* the thing refuses to stop or start */
-    END_FAILS,   /* a spell */
-    END_CLOCK,   /* the node's clock, in `value` */
+    END_STATUS,      /* the request got an HTTP response, whose status is in `code` */
+    END_REFUSED,     /* no service listens on the port */
+    END_BROKEN,      /* the service responds with an error */
+    END_CLOSED,      /* the service closed a connection that was held open */
+    END_NO_RESPONSE, /* no response before the deadline */
+    END_TIMEOUT,     /* the request timed out */
+    END_NO,          /* a yes/no query was answered with no */
+    END_REFUSES,     /* the resource refuses to stop or start */
+    END_FAILS,       /* the action failed, usually by an injected fault */
+    END_CLOCK,       /* the node's clock was read, and is in `value` */
     END_VETO,
     END_UNFENCED,
     END_NO_HOOK,
-    END_NO_PROGRAM, /* the command is for the other operating system */
-    END_LOCKED,     /* the login was refused */
-    END_VOID,       /* the node refused the request, because of its deadline */
-    END_SUPERSEDED, /* or because of a newer operation */
+    END_NO_PROGRAM,   /* the command is for the other operating system */
+    END_LOGIN_DENIED, /* the login was refused */
+    END_EXPIRED,      /* the node rejected the request, because its deadline had passed */
+    END_SUPERSEDED,   /* the node rejected the request, because it has seen a newer one */
     END_POWERED,
-    END_THERE, /* an address */
-    END_NOT_THERE,
-    END_NOT_OURS, /* among peers: of another node */
-    END_SAID,     /* the answer is yes, and the detail is its text */
-    END_SAID_NO,  /* the answer is no, and the detail is its text */
-    END_UNASKED,  /* it could not be asked, and the detail says why */
+    END_ADDRESS_PRESENT, /* the queried IP address is configured on the node */
+    END_ADDRESS_ABSENT,
+    END_OTHER_NODE,   /* refused: a peer may only send commands to its own node */
+    END_OK_TEXT,      /* the request succeeded; the payload's text has the details */
+    END_FAIL_TEXT,    /* the request failed; the payload's text has the details */
+    END_UNKNOWN_TEXT, /* the request could not be made; the reason is in the payload's text */
 };
 
-/* What only few events carry. */
-struct event_more {
-    char words[SIM_WORDS_MAX];                /* effect or question */
-    int version;                              /* of its command */
-    char *text;                               /* HTTP: the body; ADDRESS: "10.9.0.100/24 … eth0" */
-    char *out;                                /* a status check: its output; `text` has its items */
-    uint8_t reported[SIM_THINGS_MAX / 8 + 1]; /* a bit for each hand-started thing in a status */
+/* Optional data of an event, allocated separately because few events need it. */
+struct event_payload {
+    char action[SIM_ACTION_MAX]; /* name of the command's change or query: "address.add" */
+    int version;                 /* configuration version of the command; see edit_model.c */
+    char *text;                  /* HTTP body, "ADDRESS INTERFACE", or detail text */
+    char *out;                   /* output of a status check; `text` lists the checked resources */
+    uint8_t
+        reported[SIM_RESOURCES_MAX / 8 + 1]; /* bitmap of manually started resources in a status */
     struct group_record *record;
     int n_records;
     int64_t seq;
-    struct kv_call *call;                     /* STORE */
-    struct kv_answer answer;                  /* STORE */
-    struct peer_talk *talk;                   /* PEER */
-    struct world_fencing_token fencing_token; /* FENCING_TOKEN */
+    struct kv_call *call;            /* the etcd request, for EVENT_STORE */
+    struct kv_answer answer;         /* etcd's response, for EVENT_STORE */
+    struct consent_request *consent; /* a peer's request for consent to serve, for EVENT_PEER */
+    struct world_fencing_token fencing_token;
 };
 
 struct event {
-    uint64_t number; /* of the request; its low bits are the place in the table */
+    uint64_t number; /* request ID; its low bits are the index in the event table */
     int64_t at_ms, began_ms, deadline_ms;
     union {
         world_done_fn *done;
         world_recorded_fn *recorded;
     } u;
     void *arg;
-    struct event_more *more;
-    int64_t value;      /* END_CLOCK: the clock; PROBE that holds, or is taken: its port */
-    int64_t late_ms;    /* POSTPONE: the answer sets out so much later */
-    int64_t order;      /* as in its request */
-    int64_t arrives_ms; /* at its node */
-    int64_t last_ms;    /* its last moment, in the uptime of its node; 0: it has none */
-    int heap_at;        /* -1: not in the heap */
-    int next;           /* free: the next free one */
-    int16_t code;       /* exit code, status; -1: none */
-    int8_t instance; /* whose request or records it is: its place in sim->instance. Of no request:
-                    of which node's clock it is, or 0 */
-    int8_t from;     /* the place that asked */
-    int8_t to;       /* the place that is asked */
-    int8_t node;     /* the node that it is about, or GROUP_NOBODY */
+    struct event_payload *payload;
+    int64_t value;   /* END_CLOCK: the clock reading; a probe with an open connection: its port */
+    int64_t late_ms; /* additional delay of the response, as by SIM_POSTPONE */
+    int64_t operation_ms; /* start time of the request's operation, to detect outdated commands */
+    int64_t arrives_ms;   /* time at which the request arrives at its node */
+    int64_t node_deadline_ms; /* deadline in terms of the node's uptime; 0: none */
+    int heap_at;              /* index in the heap; -1: not in the heap */
+    int next;                 /* index of the next event in the free list */
+    int16_t code;             /* exit code or protocol status; -1: none */
+    /* Index in sim->instance of the requesting daemon, or of the one whose clock a timer uses. */
+    int8_t instance;
+    int8_t from; /* host that sent the request */
+    int8_t to;   /* host that receives the request */
+    int8_t node; /* index of the node concerned, or GROUP_NOBODY */
     uint8_t kind, phase, end;
-    uint8_t injected; /* enum sim_fault_kind of it, or 0 for none: SIM_CRASH is no spell */
-    uint8_t op;       /* of the kind: enum world_address_op, event_hook, kv_call_kind … */
-    bool asks;        /* EXEC: `words` is a question */
-    bool foreign;     /* EXEC: the program is for the other operating system */
-    bool starts;      /* as in its request */
-    bool effect;      /* something is still to be changed on the node */
-    bool applied;     /* the effect has taken place; RECORD: it is durable */
-    bool lost;   /* RECORD: not written, the daemon was killed; an order: its machine went off */
-    bool held;   /* due while its Baton hung: waits until that goes on */
-    bool parked; /* likewise, its node */
-    bool holds;  /* PROBE: the connection stays open */
-    bool taken;  /* PROBE: the connection is taken by a service that hangs */
+    uint8_t injected; /* enum sim_fault_kind of the fault injected into this request; 0: none */
+    uint8_t op;       /* depends on `kind`: enum world_address_op, event_hook, kv_call_kind … */
+    bool is_query;    /* the payload's `action` names a read-only query, not a change */
+    bool foreign;     /* the command's program is for the other operating system */
+    bool starts;      /* the request starts a resource */
+    bool effect;      /* the request has yet to change the node's state */
+    bool applied;     /* the request has changed the node's state; a journal write is durable */
+    bool lost;        /* a journal write's daemon was killed, or a command's node lost power */
+    bool deferred;    /* the event became due while the daemon hung; waits until it resumes */
+    bool parked;      /* the event became due while the node hung; waits until it resumes */
+    bool keeps_open;  /* the probe keeps its connection open */
+    bool accepted;    /* a hung service has accepted the probe's connection */
 };
 
 enum event_hook {
@@ -159,441 +166,440 @@ struct sim_queue {
     struct due *heap;
     struct event *event;
     int n_due, n_events, size;
-    int free; /* the first free event; -1: none */
+    int free; /* index of the first free event; -1: none */
     uint64_t made, order;
 };
 
-void queue_start(struct sim *sim);
-void queue_stop(struct sim *sim);
-/* A new event, all zero but its number; it is not due before `queue_put`. The pointer holds
- * until the next one is made. */
-struct event *queue_new(struct sim *sim);
-void queue_put(struct sim *sim, struct event *event, int64_t at_ms);
-void queue_take(struct sim *sim, struct event *event); /* out of the heap again */
-void queue_free(struct sim *sim, struct event *event); /* with all it has */
-/* An event by its number: it comes no more, and the number is 0. */
+void queue_destroy(struct sim *sim);
+/* Allocates a zeroed event with a new number; queue_insert schedules it. The pointer is valid only
+ * until the next event is allocated. */
+struct event *queue_new_event(struct sim *sim);
+void queue_insert(struct sim *sim, struct event *event, int64_t at_ms);
+/* unschedules the event without freeing it */
+void queue_unschedule(struct sim *sim, struct event *event);
+void queue_free_event(struct sim *sim, struct event *event); /* also frees the event's payload */
+/* Cancels the event whose number is `*timer`, and sets `*timer` to 0. */
 void queue_stop_timer(struct sim *sim, uint64_t *timer);
-struct event *queue_find(struct sim *sim, uint64_t number);
-struct event *queue_first(const struct sim *sim); /* NULL: nothing is due */
-struct event_more *queue_more(struct event *event, const char *words);
-void queue_drop_more(struct event *event); /* and all that hangs on it */
-/* Nobody's request, and not freed with a Baton. */
-static inline bool queue_is_nobodys(const struct event *event)
+struct event *queue_find_event(struct sim *sim, uint64_t number);
+struct event *queue_first_event(const struct sim *sim); /* returns NULL if no event is scheduled */
+struct event_payload *queue_alloc_payload(struct event *event, const char *action);
+void queue_free_payload(struct event *event);
+/* True for an internal timer, which belongs to no daemon and survives a daemon's death. */
+static inline bool queue_is_internal_timer(const struct event *event)
 {
     return event->kind >= EVENT_EXPIRE;
 }
 
 /* ---- edit_model.c ------------------------------------------------------------------------ */
 
-/* Removes "#N" from `words` and returns N; 0 if there is none. */
-int edit_model_cut_version(char *words);
-/* Is something of the thing there that commands of this version don't know? */
-bool edit_model_hides(const struct sim_thing *thing, int version);
-/* A service that was added or removed is not missed while another one runs on the node. */
-bool edit_model_is_spare(const struct sim_node *node, const struct sim_thing *thing);
+/* Removes the version suffix "#N" from `action` and returns N; 0 if there is none. */
+int edit_model_strip_version_suffix(char *action);
+/* True if commands of another configuration version than `version` have started the resource. */
+bool edit_model_is_other_version(const struct sim_resource *resource, int version);
+/* True if a configuration edit has added or removed this stopped service, and another service runs
+ * on the node. The node then still counts as serving. */
+bool edit_model_is_optional_service(
+    const struct sim_node *node, const struct sim_resource *resource);
 
 /* ---- replica.c --------------------------------------------------------------------------- */
 
-/* Is it the thing of a replicated disk? */
-bool replica_is(const char *thing);
-/* Does this primary wait for its handler, so that nothing is written? */
-bool replica_is_suspended(const struct sim *sim, const struct sim_thing *thing);
-/* True if DRBD refuses the start of this thing, or lets it wait for the handler. */
-bool replica_holds_back(struct sim *sim, struct sim_thing *thing);
-/* Connects the copies if they can reach each other. */
-void replica_update(struct sim *sim);
-/* Answers or carries out a request about a copy. False if it is none. */
-bool replica_serve(struct sim *sim, struct event *event);
+/* True if the resource name denotes a replicated disk. */
+bool replica_is_drbd_resource_name(const char *resource);
+/* True if this DRBD primary has suspended its writes to wait for its fence-peer handler. */
+bool replica_are_writes_suspended(const struct sim *sim, const struct sim_resource *resource);
+/* True if DRBD refuses to promote this resource, or first waits for its fence-peer handler. */
+bool replica_blocks_drbd_promotion(struct sim *sim, struct sim_resource *resource);
+/* Connects the DRBD copies if their nodes can reach each other. */
+void replica_update_drbd_connections(struct sim *sim);
+/* Handles a request about a DRBD copy. Returns false for any other request. */
+bool replica_handle_request(struct sim *sim, struct event *event);
 
 /* ---- model.c ----------------------------------------------------------------------------- */
 
-enum serve_cause { /* of a change */
+enum serve_cause { /* why a node began to serve */
     SERVE_BY_START = 0,
-    SERVE_BY_FAULT, /* or what lifts one */
-    SERVE_BY_HAND,
+    SERVE_BY_FAULT, /* the node began to serve because a fault was injected or lifted */
+    SERVE_BY_MANUAL_START,
     SERVE_BY_COMMAND,
 };
 
-struct sim_injected_fault { /* an ACTION fault that is in force */
+struct sim_injected_fault { /* an injected fault that affects matching commands */
     enum sim_fault_kind kind;
-    int node; /* or GROUP_NOBODY: any */
+    int node; /* affected node; GROUP_NOBODY: all nodes */
     int times;
     int64_t ms;
-    char effect[SIM_WORDS_MAX];
+    char effect[SIM_ACTION_MAX];
 };
 
 enum serve_blame {
     BLAME_NONE = 0,
-    BLAME_UNLESS_WOKEN, /* two serve, and one hung with its guardian overdue when the other took
-                           over */
-    BLAME_ALWAYS        /* two serve, and one of them must not */
+    /* split brain, not Baton's fault while a resumed node's guardian is stopping the service */
+    BLAME_UNLESS_RESUMED,
+    BLAME_ALWAYS /* split brain that Baton has caused */
 };
 
-struct sim_guard { /* of a node */
-    bool there, armed, firing;
-    bool kills;  /* while it fires: the stop has left something */
-    bool failed; /* something has remained, and it tries again */
-    bool syncs;  /* its stop list has a share */
+struct sim_guard { /* state of a node's guardian */
+    bool running, armed, firing;
+    bool kills;  /* a resource survived the guardian's stop, so the guardian kills it next */
+    bool failed; /* the guardian's last stop attempt left a resource running, and is retried */
+    bool syncs;  /* the guardian must flush writes to a file share after the stop */
     bool checks_ports;
-    bool saved; /* it was armed when it was killed, so the next one is armed too */
+    bool saved; /* the guardian was killed while armed, so the next one starts armed */
     int n_stops;
-    uint8_t stop[SIM_THINGS_MAX];    /* its stop list, as indexes of the node's things */
-    uint8_t version[SIM_THINGS_MAX]; /* of the commands of each: see edit_model.c */
-    bool killed;                     /* and not armed again since */
-    bool woken;         /* its node went on when it was overdue, and it is not through yet */
-    int64_t resumed_ms; /* when its node last went on */
-    int64_t until_ms;   /* of the node's clock */
+    uint8_t stop[SIM_RESOURCES_MAX];    /* indexes of the resources that the guardian stops */
+    uint8_t version[SIM_RESOURCES_MAX]; /* configuration version of each stop command */
+    bool killed;                        /* the guardian was killed, and has not been armed since */
+    bool resumed_late;  /* the node hung past the guardian's deadline, and is still being stopped */
+    int64_t resumed_ms; /* time when the node last resumed */
+    int64_t until_ms;   /* when the guardian stops the service, by the node's clock */
     int64_t epoch;
-    uint64_t timer;    /* the number of its event; 0: none */
-    uint64_t watchdog; /* likewise, of the watchdog */
+    uint64_t timer;    /* event number of the guardian's timer; 0: none */
+    uint64_t watchdog; /* event number of the watchdog's timer; 0: none */
 };
 
 struct sim_inside {
-    bool edited; /* see sim_edit_commands */
+    bool edited; /* the configuration was edited; see sim_mark_config_edited */
     int n_moves;
-    char moves[SIM_MOVES_MAX][SIM_NAME_MAX]; /* things that go where the baton goes */
+    char moves[SIM_MOVES_MAX][SIM_NAME_MAX]; /* names of the resources that move with the group */
     int n_known;
-    char known[SIM_KNOWN_MAX][SIM_NAME_MAX]; /* effects that the policy declares, each once */
-    int n_resources;
-    struct sim_resource resource[SIM_MOVES_MAX];
-    int64_t lifecycle_ms;                  /* when lifecycle_run is due */
-    bool starts[SIM_NODES_MAX];            /* who serves at the start */
-    bool several;                          /* more than one served at the start */
-    bool had_all[SIM_NODES_MAX];           /* it had all that serving takes */
-    enum serve_cause cause[SIM_NODES_MAX]; /* what gave it all that serving takes */
+    char known[SIM_KNOWN_MAX][SIM_NAME_MAX]; /* names of the policy's state-changing commands */
+    int n_declarations;
+    struct sim_declaration declaration[SIM_MOVES_MAX];
+    int64_t lifecycle_ms;                  /* time when lifecycle_run_due_jobs must run next */
+    bool starts[SIM_NODES_MAX];            /* the nodes that serve at the start */
+    bool several;                          /* more than one node served when the simulation began */
+    bool had_resources[SIM_NODES_MAX];     /* last result of has_serving_resources for each node */
+    enum serve_cause cause[SIM_NODES_MAX]; /* why each node began to serve */
     int64_t cause_ms[SIM_NODES_MAX];
-    uint8_t blamed[SIM_NODES_MAX][SIM_NODES_MAX]; /* enum serve_blame: of two that both have all
-                                                     that serving takes */
-    bool two_blamed, two_woken;                   /* the overlap that there is now */
+    /* enum serve_blame for each pair of serving nodes */
+    uint8_t blamed[SIM_NODES_MAX][SIM_NODES_MAX];
+    bool split_brain_blamed, split_brain_resumed; /* classification of the current split brain */
     struct sim_peers setup;
     struct sim_guard guard[SIM_NODES_MAX];
-    bool sight[SIM_NODES_MAX];       /* whoever acts there could look */
-    int64_t sight_ms[SIM_NODES_MAX]; /* how long in all it could be looked at while it ran */
+    bool observable[SIM_NODES_MAX]; /* the node's daemon or controller can reach the node now */
+    int64_t observable_ms[SIM_NODES_MAX]; /* total time in which the daemon could check the node */
     bool running_known[SIM_NODES_MAX];
-    uint64_t loss_state; /* random, for lost packets only */
+    uint64_t loss_state; /* state of the random generator for packet loss */
 };
 
-/* Which floating address the first `len` bytes are; -1: none. */
-int model_address(const struct sim *sim, const char *ip, size_t len);
-bool model_is_service(const char *thing);
-/* Does the thing go where the baton goes? */
-bool model_moves(const struct sim *sim, const char *thing);
-bool model_is_exclusive(const struct sim *sim, const char *thing);
-/* Does `name`, where it may be the bare "service", mean this thing? */
-bool model_means(const char *name, const char *thing);
-/* The thing of that name, made as it would be on that node now. NULL: too many things. */
-struct sim_thing *model_thing(struct sim *sim, int node, const char *name);
-/* Also ends the thing's job. */
-void model_set(struct sim *sim, int node, struct sim_thing *thing, bool up);
+/* Returns the index of the floating address given by the first `len` bytes of `ip`, or -1. */
+int model_find_address(const struct sim *sim, const char *ip, size_t len);
+/* True if the resource moves with the group, and so runs only on the active node. */
+bool model_is_resource_movable(const struct sim *sim, const char *resource);
+bool model_is_resource_exclusive(const struct sim *sim, const char *resource);
+/* True if `name` matches the resource; "service" and "address" match all of their kind. */
+bool model_resource_name_matches(const char *name, const char *resource);
+/* Returns the node's resource of that name, and creates it in its default state if necessary.
+ * Returns NULL if the node has too many resources. */
+struct sim_resource *model_get_or_create_resource(struct sim *sim, int node, const char *name);
+/* Sets a resource up or down, and ends its job. */
+void model_set_resource_state(struct sim *sim, int node, struct sim_resource *resource, bool up);
 void model_power_off(struct sim *sim, int node);
 void model_boot(struct sim *sim, int node);
-/* A machine that has just booted takes the node's name; the old one gets it back. */
-void model_replace(struct sim *sim, int node);
-void model_put_back(struct sim *sim, int node);
-/* The controller's is that of its node, where it has one. */
-int model_real_place(const struct sim *sim, int place);
-/* A node's monotonic clock at a true time: it drifts, and does not jump. */
+/* model_replace_machine gives the node's name to a freshly booted machine; model_restore_machine
+ * gives it back to the old one. */
+void model_replace_machine(struct sim *sim, int node);
+void model_restore_machine(struct sim *sim, int node);
+/* Maps SIM_CONTROLLER to the node on which the controller runs, if any; else returns `place`. */
+int model_resolve_controller_host(const struct sim *sim, int place);
+/* Returns a node's monotonic clock at a given simulation time. It drifts, but never jumps. */
 int64_t model_clock_ms(const struct sim *sim, int node, int64_t true_ms);
-/* A node that is off or hangs. */
-bool model_is_silent(const struct sim *sim, int place);
-/* Nothing is cut, either way. */
-bool model_open(const struct sim *sim, int a, int b);
-bool model_share_ok(const struct sim *sim, int node);
-int64_t model_wall_ms(const struct sim *sim, int node); /* GROUP_NOBODY: the controller's */
-uint64_t model_random(uint64_t *state);
-/* Does a packet come through, and how much later? Draws random where the link is lossy. */
-bool model_passes(struct sim *sim, int from, int to, int64_t *delay_ms);
-/* The same for one that nobody sends again. */
-bool model_carries(struct sim *sim, int from, int to, int64_t *delay_ms);
+/* True if the host `place` is a node that is off or hung. */
+bool model_is_host_unresponsive(const struct sim *sim, int place);
+/* True if the network link between two hosts is cut in neither direction. */
+bool model_is_link_up(const struct sim *sim, int a, int b);
+bool model_is_file_share_usable(const struct sim *sim, int node);
+/* Returns the wall clock of a node, or of the controller for GROUP_NOBODY. */
+int64_t model_wall_ms(const struct sim *sim, int node);
+/* Simulates sending a packet with retransmission, and adds the latency to `*delay_ms`. Returns
+ * false if the link is cut. Draws random numbers if the link is lossy. */
+bool model_send_with_retransmission(struct sim *sim, int from, int to, int64_t *delay_ms);
+/* Like model_send_with_retransmission, but a lost packet is not resent. */
+bool model_send_datagram(struct sim *sim, int from, int to, int64_t *delay_ms);
 
-/* ---- availability.c -----------------------------------------------------------------------------
- */
+/* ---- availability.c ---- */
 
-/* Count anew after a change. */
-void availability_count(struct sim *sim, enum serve_cause cause);
-/* What a hand has just brought up on a node, so long ago for a controller that was awake; or the
- * start, where several served, in the time that one could look there. -1: nothing, or there
- * was time enough to see it. */
-int64_t availability_outside_ms(const struct sim *sim, int node);
-void availability_wakes(
-    struct sim *sim, const struct sim_instance *instance); /* its Baton goes on */
-/* How many machines serve that have lost their names. */
-int availability_replaced(const struct sim *sim);
-/* The node that took this floating address last, or GROUP_NOBODY. */
-int availability_floating(const struct sim *sim, const struct sim_address *address);
-/* The node that clients reach at this floating address, or GROUP_NOBODY. */
-int availability_reached(const struct sim *sim, const struct sim_address *address);
+/* Recomputes which nodes serve and updates the counters. Call it after each change of the model. */
+void availability_update(struct sim *sim, enum serve_cause cause);
+/* Returns how long the daemon has had to notice a service that it did not start: one started
+ * manually, or one of several at the start. Returns -1 if there is none, or SIM_NOTICE_MS has
+ * passed. */
+int64_t availability_unnoticed_start_age_ms(const struct sim *sim, int node);
+/* Call when a daemon resumes: its downtime is not counted as time to detect a service. */
+void availability_discount_daemon_pause(struct sim *sim, const struct sim_instance *instance);
+/* Returns the number of replaced machines (SIM_REPLACE) that still serve. */
+int availability_count_replaced_serving(const struct sim *sim);
+/* Returns the node that added this floating address last and still has it, or GROUP_NOBODY. */
+int availability_find_address_owner(const struct sim *sim, const struct sim_address *address);
+/* Returns the node that clients reach at this floating address, or GROUP_NOBODY. */
+int availability_find_node_at_address(const struct sim *sim, const struct sim_address *address);
 
 /* ---- instance.c ------------------------------------------------------------------------------ */
 
-void sim_instances_open(struct sim *sim);
-static inline struct sim_instance *sim_instance_of(struct sim *sim, const struct event *event)
+void sim_daemons_init(struct sim *sim);
+static inline struct sim_instance *sim_daemon_for_event(struct sim *sim, const struct event *event)
 {
     return &sim->instance[event->instance];
 }
-static inline int sim_instance_index(int place)
+static inline int sim_daemon_index(int place)
 {
     return place >= SIM_NODE         ? 1 + place - SIM_NODE
            : place == SIM_CONTROLLER ? 0
                                      : SIM_INSTANCES - 1;
 }
-/* Whose Baton looks after this node. */
-static inline const struct sim_instance *sim_instance_at(const struct sim *sim, int node)
+/* Returns the daemon that is responsible for the node. */
+static inline const struct sim_instance *sim_daemon_for_node(const struct sim *sim, int node)
 {
-    return &sim->instance[sim->peers ? 1 + node : sim_instance_index(sim->monitor)];
+    return &sim->instance[sim->peers ? 1 + node : sim_daemon_index(sim->controller_place)];
 }
-static inline bool sim_instance_waits(const struct sim_instance *instance)
+static inline bool sim_daemon_is_suspended(const struct sim_instance *instance)
 {
     return instance->hung || instance->stopped;
 }
-/* Where its requests set out from. */
-int sim_instance_place(const struct sim_instance *instance);
-bool sim_instance_disk_is_full(
-    const struct sim_instance *instance); /* that of its journal, or of its node */
-/* When its clock shows that. */
-int64_t sim_instance_true_ms(const struct sim_instance *instance, int64_t its_ms);
-/* Its machine, or it alone, hangs or goes on. */
-void sim_instance_hang(struct sim_instance *instance, bool hung, bool stopped);
-/* Of a node, whose clock went by `before` until now: what waits for a time of it is due anew. */
-void sim_instance_clock_changed(struct sim *sim, int node, const struct sim_node *before);
+/* Returns the host from which the daemon's requests originate. */
+int sim_daemon_get_host(const struct sim_instance *instance);
+bool sim_daemon_disk_is_full(
+    const struct sim_instance *instance); /* checks the journal's disk and the node's disk */
+/* Converts a time on the daemon's drifting clock to simulation time. */
+int64_t sim_daemon_clock_to_true_time(const struct sim_instance *instance, int64_t local_ms);
+/* Sets whether the daemon's machine hangs, and whether the daemon is suspended by a signal. */
+void sim_daemon_set_suspended(struct sim_instance *instance, bool hung, bool stopped);
+/* Reschedules the deadlines of a node's daemon after a clock change; `before` has the old clock. */
+void sim_daemon_on_clock_change(struct sim *sim, int node, const struct sim_node *before);
 
-/* ---- sim_request.c ------------------------------------------------------------------------------
- */
+/* ---- sim_request.c ---- */
 
-/* It waits for news, and is no request for whoever writes things down. */
-bool sim_request_is_patient(const struct event *event);
-/* A service of the node is down, while its kernel runs: connections to its ports end. */
-void sim_request_hang_up(struct sim *sim, int node);
-/* Take a request. Returns its number. */
+/* True for a long poll: an etcd watch, a wait for peers or a held connection. Not traced. */
+bool sim_request_is_long_poll(const struct event *event);
+/* Closes the connections to those services of a running node that have stopped. */
+void sim_request_close_dead_connections(struct sim *sim, int node);
+/* Starts a request, and returns its number. */
 uint64_t sim_request_start(
     struct sim_instance *instance, const struct world_request *request, world_done_fn *done,
     void *arg);
 
 /* ---- ports.c ----------------------------------------------------------------------------- */
 
-/* What a connection to a service's port finds on a node that is on: END_ANSWERED, END_REFUSED or
- * END_SILENT. `patient`: the connection alone is enough. */
-/* Does what answers there do no work? `*slow`: it answers late. */
-bool ports_are_ill(const struct sim *sim, int node, int port, bool *slow);
-enum event_end ports_answer(const struct sim *sim, int node, int port, bool patient);
-/* The service that listens at the port; NULL: none does. */
-const struct sim_thing *ports_listener(const struct sim *sim, int node, int port);
+/* True if the service on the port responds with errors. Sets `*slow` if it responds late. */
+bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *slow);
+/* Returns the result of connecting to a service's port on a running node: END_ANSWERED, END_REFUSED
+ * or END_NO_RESPONSE. With `connect_only`, a hung service also counts as answering. */
+enum event_end ports_connect(const struct sim *sim, int node, int port, bool connect_only);
+/* Returns the service that listens on the port, or NULL. */
+const struct sim_resource *ports_find_listener(const struct sim *sim, int node, int port);
 
 /* ---- lifecycle.c ------------------------------------------------------------------------- */
 
-/* The commands. They return false if they fail. The caller calls availability_count. */
-bool lifecycle_start(struct sim *sim, int node, struct sim_thing *thing);
-bool lifecycle_stop(struct sim *sim, int node, struct sim_thing *thing, bool kill);
-/* Writes the node's cache to the share. False: the share can't be reached, and the sync hangs. */
-bool lifecycle_sync(struct sim *sim, int node);
+/* Start or stop a resource; return false on failure. The caller must call availability_update. */
+bool lifecycle_start_resource(struct sim *sim, int node, struct sim_resource *resource);
+bool lifecycle_stop_resource(struct sim *sim, int node, struct sim_resource *resource, bool kill);
+/* Flushes the node's cached writes to the share. Returns false if the share is unreachable. */
+bool lifecycle_flush_cached_writes(struct sim *sim, int node);
 void lifecycle_shut_down(struct sim *sim, int node);
-/* A status check has asked whether the node has run its stop list. If so, the node is off sooner.
- */
-void lifecycle_fetch_proof(struct sim *sim, int node);
-/* Applies a fault of the life cycle; and lifts those that RECOVER_SERVICE or OBEY lifts. */
-void lifecycle_strike(
-    struct sim *sim, int node, struct sim_thing *thing, const struct sim_fault *fault);
-void lifecycle_repair(struct sim *sim, int node, struct sim_thing *thing, enum sim_fault_kind kind);
-/* After each change of the model: computes `dirty` and `lifecycle_ms`. */
-void lifecycle_update(struct sim *sim);
-/* Finishes the jobs and shutdowns that are due. */
-void lifecycle_run(struct sim *sim);
+/* Shortens a node's shutdown, once a status check has seen that its resources have stopped. */
+void lifecycle_shorten_shutdown(struct sim *sim, int node);
+/* Applies a life cycle fault to a resource, or lifts such faults. */
+void lifecycle_apply_fault(
+    struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault);
+/* Recomputes which nodes have unflushed writes, and when the next systemd job or shutdown ends. */
+void lifecycle_recompute_next_due(struct sim *sim);
+/* Finishes the systemd jobs and node shutdowns that are due. */
+void lifecycle_run_due_jobs(struct sim *sim);
 
 /* ---- watcher.c --------------------------------------------------------------------------- */
 
-/* After each change of the model. Returns when watcher_run is due. */
-int64_t watcher_update(struct sim *sim, int node);
-void watcher_run(struct sim *sim, int node);
-/* Answers a request of lua/fences/watcher.lua. False: the event is another request. */
-bool watcher_serve(struct sim *sim, struct event *event);
-/* True if all resources are stopped, and the share can be synced. */
-bool watcher_may_disarm(const struct sim *sim, int node);
-void watcher_end(struct sim_watcher *w);
-/* The node hangs, and its lease has ended meanwhile. */
-bool watcher_is_overdue(const struct sim *sim, int node);
-/* The lease has ended: resets the node, or on Windows kills its resources. */
-void watcher_expire(struct sim *sim, int node);
-void watcher_hang(struct sim *sim, int node);
-/* An answer says that the node has no watcher. */
-void watcher_report_none(struct sim *sim, int node);
-uint64_t watcher_mix(uint64_t hash, const struct sim *sim, int node);
+/* Updates a node's self-fencing state. Returns when self_fencing_handle_timer is due. */
+int64_t self_fencing_update_state(struct sim *sim, int node);
+void self_fencing_handle_timer(struct sim *sim, int node);
+/* Handles a self-fencing request (lua/fences/watcher.lua). Returns false for any other request. */
+bool self_fencing_handle_request(struct sim *sim, struct event *event);
+/* True if all resources of the node are stopped, and its writes can be flushed to the share. */
+bool self_fencing_may_disarm(const struct sim *sim, int node);
+void self_fencing_disarm(struct sim_watcher *w);
+/* True if the node hangs, and its self-fencing lease has expired meanwhile. */
+bool self_fencing_expired_while_hung(const struct sim *sim, int node);
+/* Handles an expired self-fencing lease: resets the node, or on Windows kills its resources. */
+void self_fencing_on_lease_expiry(struct sim *sim, int node);
+void self_fencing_hang_watcher(struct sim *sim, int node);
+/* Records that a response tells the controller that the node's self-fencing is not armed. */
+void self_fencing_mark_seen_disarmed(struct sim *sim, int node);
+uint64_t self_fencing_hash_state(uint64_t hash, const struct sim *sim, int node);
 
 /* ---- status.c, exclusion.c --------------------------------------------------------------- */
 
 /* Sets the output of a status check. */
-void status_answer(struct sim *sim, struct event *event);
+void status_build_output(struct sim *sim, struct event *event);
 
-void exclusion_start_by_hand(struct sim_thing *thing);
-/* Edited commands have started a second instance on the same node. */
-void exclusion_start_twice(struct sim *sim, int node, const char *thing);
+/* Records a violation: after a configuration edit, a resource was started twice on one node. */
+void exclusion_report_double_start(struct sim *sim, int node, const char *resource);
 
-/* The file server lets the node in again, which is unsafe if the node could still write. */
-void exclusion_give_share_back(struct sim *sim, int node);
-/* Baton has received the status of these things of the node, a bit for each. */
-void exclusion_report(struct sim *sim, int node, const uint8_t *things);
-/* A start that Baton sent at `sent_ms` takes effect. Sets `sim->unsafe` if it must not. */
-void exclusion_check_start(struct sim *sim, int node, const char *thing, int64_t sent_ms);
+/* Restores the node's access to the share; records a violation if the node could still write. */
+void exclusion_restore_share_access(struct sim *sim, int node);
+/* Records that the daemon has received the status of the resources in the bitmap `resources`. */
+void exclusion_mark_manual_start_seen(struct sim *sim, int node, const uint8_t *resources);
+/* Checks that a start command sent at `sent_ms` risks no split brain; else sets `sim->unsafe`. */
+void exclusion_detect_unsafe_start(
+    struct sim *sim, int node, const char *resource, int64_t sent_ms);
 
-/* ---- sim_response.c ----------------------------------------------------------------------------
- */
+/* ---- sim_response.c ---- */
 
-/* It will have been done at `at_ms`, or be too late then. */
-void sim_response_set_out(struct sim *sim, struct event *event, int64_t at_ms);
-/* A copy that nobody waits for is done at `at_ms`. Returns where the event itself is now. */
-struct event *sim_response_repeat(struct sim *sim, struct event *event, int64_t at_ms);
-/* It ends by this sentence: END_SAID, END_SAID_NO or END_UNASKED. */
-void sim_response_set(struct event *event, enum event_end end, const char *format, ...)
+/* Schedules the request to execute at `at_ms`; it times out if that is after its deadline. */
+void sim_response_schedule_execution(struct sim *sim, struct event *event, int64_t at_ms);
+/* Schedules a duplicate of the request, without a callback, for `at_ms`. Returns the new address of
+ * the original event. */
+struct event *sim_response_schedule_duplicate(struct sim *sim, struct event *event, int64_t at_ms);
+/* Sets the result and its detail text. `end` is END_OK_TEXT, END_FAIL_TEXT or END_UNKNOWN_TEXT. */
+void sim_response_set_result(struct event *event, enum event_end end, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Its answer sets out to who asked. */
-void sim_response_back(struct sim *sim, struct event *event);
-/* It ends now: nothing sets out. */
-void sim_response_no(struct sim *sim, struct event *event, enum event_end end);
-/* It ends at its deadline. */
-void sim_response_at_deadline(struct sim *sim, struct event *event, enum event_end end);
-/* The event is due. */
-void sim_response_due(struct sim *sim, struct event *event);
-/* Records are written, or not. */
-void sim_response_written(struct sim *sim, struct event *event);
-/* A Baton or a node goes on where it hung, and with it what waited for it. */
-void sim_response_resume(struct sim *sim, const struct sim_instance *instance);
-void sim_response_unpark(struct sim *sim, int node);
-/* The answer that is due next, of a request that somebody waits for; NULL: none. */
-struct event *sim_response_next(struct sim *sim);
+/* Sends the response back to the host that made the request. */
+void sim_response_send(struct sim *sim, struct event *event);
+/* Ends the request immediately, without using the network. */
+void sim_response_finish_now(struct sim *sim, struct event *event, enum event_end end);
+/* Ends the request immediately, with `text` as the result's detail. */
+void sim_response_finish_with_text(
+    struct sim *sim, struct event *event, enum event_end end, const char *text);
+/* Ends the request at its deadline, with the result `end`. */
+void sim_response_finish_at_deadline(struct sim *sim, struct event *event, enum event_end end);
+/* Handles an event that has become due, according to its kind and phase. */
+void sim_response_handle_event(struct sim *sim, struct event *event);
+/* Counts and traces the records of a journal write that has become durable. */
+void sim_response_trace_durable_records(
+    struct sim_instance *instance, const struct event_payload *payload);
+/* Completes a journal write, successfully or not, and calls its callback. */
+void sim_response_finish_journal_write(struct sim *sim, struct event *event);
+/* Reschedules the events that wait for the hung daemon or, if that is NULL, the hung node. */
+void sim_response_resume_requests(struct sim *sim, const struct sim_instance *instance, int node);
+/* Returns the next due request for which a caller waits, or NULL. */
+struct event *sim_response_find_next_due(struct sim *sim);
 void sim_response_postpone(struct sim *sim, struct event *event, int64_t ms);
 
 /* ---- exec.c ------------------------------------------------------------------------------ */
 
 struct exec_delays {
-    int64_t way_ms, work_ms; /* longer than usual */
-    int64_t again_ms;        /* a copy arrives so much later; 0: none does */
+    int64_t transit_ms, work_ms; /* additional network delay and execution time */
+    int64_t duplicate_ms;        /* delay of a duplicate of the request; 0: no duplicate */
 };
-/* Apply the spells on what it changes. */
-struct exec_delays exec_injected_faults(struct sim *sim, struct event *event);
-/* The thing of "service:postfix.start" and, returned, its verb. NULL: there is no dot. */
-const char *exec_split(const char *words, char thing[SIM_NAME_MAX]);
-/* It runs on its node now: change the model, or answer from it. */
-void exec_work(struct sim *sim, struct event *event);
-/* Commands under way on that thing of a node, made before `number`, come to nothing. */
-void exec_replace(struct sim *sim, int node, const char *thing, uint64_t number);
+/* Applies the injected command faults that match the request, and returns their delays. */
+struct exec_delays exec_apply_injected_faults(struct sim *sim, struct event *event);
+/* Splits an action such as "service:postfix.start": copies the resource name to `resource` and
+ * returns the verb, or NULL if there is no dot. */
+const char *exec_split_resource_and_verb(const char *action, char resource[SIM_NAME_MAX]);
+/* Executes a request on its node: changes the simulated state, or answers its query. */
+void exec_run_request(struct sim *sim, struct event *event);
+/* Cancels the running commands on that resource of the node that are older than `number`. */
+void exec_cancel_older_commands(struct sim *sim, int node, const char *resource, uint64_t number);
 
-/* ---- exec.c: orders -------------------------------------------------------------------------- */
+/* ---- exec.c: deadlines and ordering of commands ---- */
 
-/* Give a command to a node its last moment. */
-void order_stamp(const struct sim *sim, struct event *event);
-/* Would its node refuse it now? */
-bool order_is_void(const struct sim *sim, const struct event *event);
-/* The node hears of it. False if it is refused. */
-bool order_admit(struct sim *sim, const struct event *event);
+/* Sets the deadline, in the node's uptime, after which the node rejects the command. */
+void exec_set_command_expiry_on_node(const struct sim *sim, struct event *event);
+/* True if the node would now reject the command as expired or superseded. */
+bool exec_is_command_stale(const struct sim *sim, const struct event *event);
 
 /* ---- store.c ------------------------------------------------------------------------------- */
 
 struct store_lease {
     int64_t id, ttl_ms;
-    int64_t until_ms; /* true time */
+    int64_t until_ms; /* the lease's expiry in simulation time */
     uint64_t timer;
-    int instance;     /* who made it: for the digest */
-    uint32_t machine; /* on which it did: for the digest */
+    int instance;     /* index of the daemon that created the lease, for the state hash */
+    uint32_t machine; /* sim_machine_boot_id of the lease's creator, for the state hash */
 };
 
 struct store_content {
-    int64_t revision; /* 0: there is no such content */
+    int64_t revision; /* etcd revision; 0: no content, as in a backup that was never taken */
     int n_pairs, n_leases;
-    struct kv_pair **pair; /* by their keys; one without a value was deleted at its revision */
+    struct kv_pair **pair; /* sorted by key; a pair without a value was deleted at its revision */
     struct store_lease *lease;
 };
 
 struct sim_store {
     bool lost;
     int64_t term;
-    bool struck;                           /* by SIM_LOSE_STORE; `lost` also counts the nodes */
-    int n_members, on_node[SIM_NODES_MAX]; /* see sim_place_store */
+    bool forced_lost; /* an injected fault has disabled etcd; `lost` also covers a lost quorum */
+    int n_members, on_node[SIM_NODES_MAX]; /* etcd members in total, and on each node */
     struct store_content now;
-    struct store_content backup; /* as it was before the last grant */
-    int owner;                   /* for sim_owner */
+    struct store_content backup; /* etcd's content before ownership was last granted */
+    int owner;                   /* cached active node, for sim_store_get_group_owner */
     int64_t epoch;
 };
 
-void sim_store_open(struct sim *sim);
-void sim_store_close(struct sim *sim);
-struct store_lease *sim_store_lease(
-    const struct store_content *content, int64_t id); /* NULL: gone */
-/* A call sets out; it has come there; a lease has run out. */
-void sim_store_start(struct sim *sim, struct event *event, const struct world_request *request);
-void sim_store_work(struct sim *sim, struct event *event);
-void sim_store_expire(struct sim *sim, struct event *event);
-/* A link or a Baton works again: calls that wait for that go on. */
-void sim_store_wake(struct sim *sim);
-/* A node may have gone off or come back: the store loses or regains its majority. Events may move.
- */
-void sim_store_follow_nodes(struct sim *sim);
-/* The store is lost, restored or rolled back. */
-void sim_store_strike(struct sim *sim, enum sim_fault_kind kind);
+void sim_store_free(struct sim *sim);
+struct store_lease *sim_store_find_lease(
+    const struct store_content *content, int64_t id); /* returns NULL if the lease does not exist */
+/* Send a request to the simulated etcd; execute one that has arrived; expire a lease. */
+void sim_store_start_etcd_request(
+    struct sim *sim, struct event *event, const struct world_request *request);
+void sim_store_execute_etcd_request(struct sim *sim, struct event *event);
+void sim_store_expire_lease(struct sim *sim, struct event *event);
+/* Retries the waiting etcd requests, after a link or a daemon has recovered. */
+void sim_store_retry_etcd_requests(struct sim *sim);
+/* Recomputes whether a majority of etcd's members is running. Invalidates event pointers. */
+void sim_store_update_quorum(struct sim *sim);
+/* Applies a fault that disables, restores or rolls back the simulated etcd. */
+void sim_store_apply_fault(struct sim *sim, enum sim_fault_kind kind);
 
 /* ---- consent.c ------------------------------------------------------------------------------- */
 
-struct peer_talk {
+struct consent_request {
     char owner[GROUP_NAME_MAX];
     int64_t epoch, consent_ms;
     uint64_t ticket;
-    bool asked; /* ASK: a LISTEN has taken it */
+    bool asked; /* the peer's request was already delivered to the receiving daemon */
 };
 
-void sim_consent_start(struct sim *sim, struct event *event, const struct world_request *request);
-void sim_consent_work(struct sim *sim, struct event *event);
-void sim_consent_late(struct sim *sim, struct event *event);
-/* What whoever asked or listened hears; `question` is the caller's, to point to. */
-void sim_consent_result(
-    const struct event *event, struct world_result *result, struct world_question *question);
-/* Those whom this Baton asked, or that asked it, hear no more of it. */
-void sim_consent_forget(struct sim *sim, const struct sim_instance *instance);
+void sim_consent_start_request(
+    struct sim *sim, struct event *event, const struct world_request *request);
+void sim_consent_receive_request(struct sim *sim, struct event *event);
+void sim_consent_on_timeout(struct sim *sim, struct event *event);
+/* Discards the requests of other peers that wait for a daemon which has been killed. */
+void sim_consent_discard_requests(struct sim *sim, const struct sim_instance *instance);
 
 /* ---- guardian.c ---------------------------------------------------------------------------- */
 
-void sim_guardian_start(struct sim *sim, struct event *event, const struct world_request *request);
-void sim_guardian_work(struct sim *sim, struct event *event);
-void sim_guardian_due(
-    struct sim *sim, struct event *event); /* the guardian's own, or the watchdog's */
+void sim_guardian_start_request(
+    struct sim *sim, struct event *event, const struct world_request *request);
+void sim_guardian_handle_request(struct sim *sim, struct event *event);
+void sim_guardian_on_timer(struct sim *sim, struct event *event); /* also the watchdog's timer */
 void sim_guardian_kill(struct sim *sim, int node);
-void sim_guardian_node_hangs(struct sim *sim, int node);
-void sim_guardian_node_goes_on(struct sim *sim, int node);
-void sim_guardian_node_off(struct sim *sim, int node);
-void sim_guardian_node_boots(struct sim *sim, int node);
-/* It should have stopped the service by now, and its node hangs. */
-bool sim_guardian_overdue(const struct sim *sim, int node);
+void sim_guardian_schedule_watchdog_reset(struct sim *sim, int node);
+void sim_guardian_on_node_resume(struct sim *sim, int node);
+void sim_guardian_on_node_power_off(struct sim *sim, int node);
+void sim_guardian_on_node_boot(struct sim *sim, int node);
+/* True if the time at which the guardian must stop the service has passed while its node hangs. */
+bool sim_guardian_is_past_deadline(const struct sim *sim, int node);
 
-void sim_fencing_token_work(struct sim *sim, struct event *event);
+void sim_fencing_token_handle_request(struct sim *sim, struct event *event);
 
-/* ---- fault.c, fault_apply.c ---------------------------------------------------------------------
- */
+/* ---- fault/ ---- */
 
-/* The name of the thing that a fault's `what` means on its node. */
-void fault_thing(const struct sim *sim, const struct sim_fault *fault, char name[SIM_NAME_MAX]);
+/* Resolves a fault's `what` to the full name of a resource on the fault's node. */
+void fault_resolve_resource_name(
+    const struct sim *sim, const struct sim_fault *fault, char name[SIM_NAME_MAX]);
 
-/* fault_targets.c. BATON_INVALID, with those that there are, where nobody knows the name. */
-bool fault_targets_has(const struct sim_node *node, const char *thing);
-/* Of what moves with the baton and of what the policy's actions declare, maybe more than once;
- * `name` is room for it. NULL after the last. */
-const char *fault_targets_thing(const struct sim *sim, int i, char name[SIM_NAME_MAX]);
-/* Each service that the policy acts on is a thing of the node from now on. */
-void fault_targets_make_services(struct sim *sim, int node);
-enum baton_err fault_targets_check_thing(
-    const struct sim *sim, const struct sim_node *node, const char *thing,
-    struct baton_error *error);
+/* True if the node has a resource that matches the name. */
+bool fault_targets_has_resource(const struct sim_node *node, const char *resource);
+/* Returns the i-th resource name that the policy declares, or NULL after the last. Names may
+ * repeat. `name` is a buffer for the result. */
+const char *fault_targets_get_resource_name(const struct sim *sim, int i, char name[SIM_NAME_MAX]);
+/* Creates on the node every service that the policy acts on. */
+void fault_targets_create_services(struct sim *sim, int node);
+/* `where` begins the error message, as in "server01 has". */
+enum baton_err fault_targets_check_resource(
+    const struct sim *sim, const char *where, const char *resource, struct baton_error *error);
 enum baton_err fault_targets_check_address(
     const struct sim *sim, const char *ip, struct baton_error *error);
-enum baton_err fault_targets_check_effect(
-    const struct sim *sim, const char *effect, struct baton_error *error);
+bool fault_targets_is_declared_command(const struct sim *sim, const char *effect);
 void fault_apply(struct sim *sim, const struct sim_fault *fault);
 
-/* ---- digest.c, peers_digest.c -------------------------------------------------------------------
- */
+/* ---- digest.c, peers_digest.c ---- */
 
 uint64_t digest_mix(uint64_t hash, uint64_t value);
 uint64_t digest_mix_text(uint64_t hash, const char *text);
 uint64_t digest_mix_double(uint64_t hash, double value);
-/* The store, guardians and fencing tokens. */
-uint64_t peers_digest_mix(uint64_t hash, const struct sim *sim);
-/* What a request to the store or to another Baton carries. */
-uint64_t peers_digest_mix_event(uint64_t hash, const struct sim *sim, const struct event *event);
+/* Mixes the state of etcd, the guardians and the fencing tokens into `hash`. */
+uint64_t hash_etcd_guardians_and_tokens(uint64_t hash, const struct sim *sim);
+/* Mixes the payload of a request to etcd, a peer or the guardian into `hash`. */
+uint64_t hash_peer_mode_request(uint64_t hash, const struct sim *sim, const struct event *event);
 
 #endif

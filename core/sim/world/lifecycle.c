@@ -1,112 +1,113 @@
-/* The life cycle of a resource on a node, as systemd has it: jobs that take time and outlive their
- * command, processes that survive a stop, cached writes, and the shutdown of the node. */
+/* Models the systemd life cycle of a resource: jobs that take time and outlive their command,
+ * processes that survive a stop, cached writes, and the shutdown of the node. */
 #include "internal.h"
 
 #include <string.h>
 
-#define SHUTDOWN_WAIT_MS 10000 /* a node that shuts down waits so long after its stop list */
-#define FETCHED_WAIT_MS  1000  /* or so long after a status check has fetched the proof */
-#define REBOOT_MS        20000 /* a node that reboots is off for so long */
+#define SHUTDOWN_WAIT_MS 10000 /* a node powers off this long after stopping its resources */
+#define FETCHED_WAIT_MS  1000  /* a shutdown ends this long after batond has confirmed its stop */
+#define REBOOT_MS        20000 /* time for which a rebooting node is off */
 
-bool sim_is_stopped(const struct sim_thing *thing)
+bool sim_is_resource_stopped(const struct sim_resource *resource)
 {
-    return !thing->up && thing->job == SIM_JOB_NONE;
+    return !resource->up && resource->job == SIM_JOB_NONE;
 }
 
 /* ---- Jobs -------------------------------------------------------------------------------- */
 
-static void begin_job(struct sim *sim, struct sim_thing *thing, enum sim_job job, int64_t ms)
+static void begin_systemd_job(
+    struct sim *sim, struct sim_resource *resource, enum sim_job job, int64_t ms)
 {
-    thing->job = job;
-    thing->job_ms = sim->now_ms + ms;
+    resource->job = job;
+    resource->job_ms = sim->now_ms + ms;
 }
 
-/* The service manager runs the start: the processes exist from now on. */
-static void run_start(struct sim *sim, int node, struct sim_thing *thing)
+/* Executes a systemd start job; the resource's processes exist from now on. */
+static void run_systemd_start_job(struct sim *sim, int node, struct sim_resource *resource)
 {
-    if (replica_holds_back(sim, thing)) {
-        thing->job = thing->job == SIM_JOB_STARTING ? thing->job : SIM_JOB_NONE;
-    } else if (thing->loops) {
-        begin_job(sim, thing, SIM_JOB_LOOPING, 0);
-    } else if (thing->start_ms > 0) {
-        begin_job(sim, thing, SIM_JOB_STARTING, thing->start_ms);
+    if (replica_blocks_drbd_promotion(sim, resource)) {
+        resource->job = resource->job == SIM_JOB_STARTING ? resource->job : SIM_JOB_NONE;
+    } else if (resource->loops) {
+        begin_systemd_job(sim, resource, SIM_JOB_LOOPING, 0);
+    } else if (resource->start_ms > 0) {
+        begin_systemd_job(sim, resource, SIM_JOB_STARTING, resource->start_ms);
     } else {
-        model_set(sim, node, thing, true);
+        model_set_resource_state(sim, node, resource, true);
     }
 }
 
-static void finish_job(struct sim *sim, int node, struct sim_thing *thing)
+static void finish_systemd_job(struct sim *sim, int node, struct sim_resource *resource)
 {
-    if (thing->job == SIM_JOB_QUEUED) {
-        run_start(sim, node, thing);
+    if (resource->job == SIM_JOB_QUEUED) {
+        run_systemd_start_job(sim, node, resource);
     } else {
-        model_set(sim, node, thing, thing->job == SIM_JOB_STARTING);
+        model_set_resource_state(sim, node, resource, resource->job == SIM_JOB_STARTING);
     }
-    if (thing->auto_restart && thing->up) {
-        thing->auto_restart = false;
-        availability_count(sim, SERVE_BY_FAULT);
+    if (resource->auto_restart && resource->up) {
+        resource->auto_restart = false;
+        availability_update(sim, SERVE_BY_FAULT);
     }
 }
 
 /* ---- Commands ---------------------------------------------------------------------------- */
 
-bool lifecycle_start(struct sim *sim, int node, struct sim_thing *thing)
+bool lifecycle_start_resource(struct sim *sim, int node, struct sim_resource *resource)
 {
-    int64_t wait_ms = thing->queue_ms;
+    int64_t wait_ms = resource->queue_ms;
 
-    thing->auto_restart = false;
-    if (thing->orphaned || thing->outside ||
-        (sim->node[node].shuts_down && !sim_is_address(thing->name))) {
+    resource->auto_restart = false;
+    if (resource->orphaned || resource->outside ||
+        (sim->node[node].shuts_down && !sim_is_address_resource(resource->name))) {
         return false;
     }
-    if (thing->up && sim_is_address(thing->name)) {
-        model_set(sim, node, thing, true); /* the address is announced again */
+    if (resource->up && sim_is_address_resource(resource->name)) {
+        model_set_resource_state(sim, node, resource, true); /* the address is announced again */
     }
-    if (thing->up || (thing->job != SIM_JOB_NONE && thing->job != SIM_JOB_STOPPING)) {
+    if (resource->up || (resource->job != SIM_JOB_NONE && resource->job != SIM_JOB_STOPPING)) {
         return true;
     }
-    if (thing->keeps_down) {
-        thing->crashed = false;
+    if (resource->keeps_down) {
+        resource->crashed = false;
         return false;
     }
-    if (thing->job == SIM_JOB_STOPPING && thing->job_ms - sim->now_ms > wait_ms) {
-        wait_ms = thing->job_ms - sim->now_ms;
+    if (resource->job == SIM_JOB_STOPPING && resource->job_ms - sim->now_ms > wait_ms) {
+        wait_ms = resource->job_ms - sim->now_ms;
     }
-    thing->crashed = false;
+    resource->crashed = false;
     if (wait_ms > 0) {
-        begin_job(sim, thing, SIM_JOB_QUEUED, wait_ms);
+        begin_systemd_job(sim, resource, SIM_JOB_QUEUED, wait_ms);
     } else {
-        run_start(sim, node, thing);
+        run_systemd_start_job(sim, node, resource);
     }
     return true;
 }
 
-bool lifecycle_stop(struct sim *sim, int node, struct sim_thing *thing, bool kill)
+bool lifecycle_stop_resource(struct sim *sim, int node, struct sim_resource *resource, bool kill)
 {
-    bool has_processes = thing->up || thing->job == SIM_JOB_STARTING;
+    bool has_processes = resource->up || resource->job == SIM_JOB_STARTING;
 
-    /* IIS ends the remaining workers of a stopped pool by itself. */
-    kill = kill || (thing->orphaned && !model_is_exclusive(sim, thing->name));
-    if (thing->outside || (!kill && (thing->orphaned || thing->job == SIM_JOB_STOPPING))) {
+    /* IIS ends the remaining workers of a stopped application pool by itself. */
+    kill = kill || (resource->orphaned && !model_is_resource_exclusive(sim, resource->name));
+    if (resource->outside || (!kill && (resource->orphaned || resource->job == SIM_JOB_STOPPING))) {
         return true;
     }
-    if (thing->up && thing->keeps_up) {
+    if (resource->up && resource->keeps_up) {
         return false;
     }
-    if (thing->up && (thing->survives_kill || (thing->survives_stop && !kill))) {
-        thing->orphaned = true;
+    if (resource->up && (resource->survives_kill || (resource->survives_stop && !kill))) {
+        resource->orphaned = true;
         return true;
     }
-    model_set(sim, node, thing, false);
-    if (has_processes && !kill && thing->stop_ms > 0) {
-        begin_job(sim, thing, SIM_JOB_STOPPING, thing->stop_ms);
+    model_set_resource_state(sim, node, resource, false);
+    if (has_processes && !kill && resource->stop_ms > 0) {
+        begin_systemd_job(sim, resource, SIM_JOB_STOPPING, resource->stop_ms);
     }
     return true;
 }
 
-bool lifecycle_sync(struct sim *sim, int node)
+bool lifecycle_flush_cached_writes(struct sim *sim, int node)
 {
-    if (sim->node[node].share_cut || !model_open(sim, SIM_NODE + node, SIM_SHARE)) {
+    if (sim->node[node].share_cut || !model_is_link_up(sim, SIM_NODE + node, SIM_SHARE)) {
         return false;
     }
     sim->node[node].dirty = false;
@@ -115,88 +116,87 @@ bool lifecycle_sync(struct sim *sim, int node)
 
 /* ---- Faults ------------------------------------------------------------------------------ */
 
-void lifecycle_strike(
-    struct sim *sim, int node, struct sim_thing *thing, const struct sim_fault *fault)
+void lifecycle_apply_fault(
+    struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault)
 {
     switch (fault->kind) {
     case SIM_SLOW_START:
-        thing->start_ms = fault->ms;
+        resource->start_ms = fault->ms;
         break;
     case SIM_SLOW_STOP:
-        thing->stop_ms = fault->ms;
+        resource->stop_ms = fault->ms;
         break;
     case SIM_QUEUE_START:
-        thing->queue_ms = fault->ms;
+        resource->queue_ms = fault->ms;
         break;
     case SIM_SURVIVE_STOP:
-        thing->survives_stop = true;
+        resource->survives_stop = true;
         break;
     case SIM_SURVIVE_KILL:
-        thing->survives_kill = true;
+        resource->survives_kill = true;
         break;
     case SIM_FAIL_UNIT:
-        thing->orphaned = thing->up && !thing->outside;
+        resource->orphaned = resource->up && !resource->outside;
         break;
     case SIM_CRASH_LOOP:
-        thing->loops = true;
-        if ((thing->up && !thing->outside && !thing->orphaned) || thing->job == SIM_JOB_STARTING) {
-            thing->auto_restart = thing->auto_restart || thing->up;
-            model_set(sim, node, thing, false);
-            run_start(sim, node, thing);
+        resource->loops = true;
+        if ((resource->up && !resource->outside && !resource->orphaned) ||
+            resource->job == SIM_JOB_STARTING) {
+            resource->auto_restart = resource->auto_restart || resource->up;
+            model_set_resource_state(sim, node, resource, false);
+            run_systemd_start_job(sim, node, resource);
         }
         break;
     case SIM_RUN_OUTSIDE_UNIT:
-        model_set(sim, node, thing, false);
-        availability_count(sim, SERVE_BY_HAND);
-        model_set(sim, node, thing, true);
-        thing->outside = true;
-        exclusion_start_by_hand(thing);
+        model_set_resource_state(sim, node, resource, false);
+        availability_update(sim, SERVE_BY_MANUAL_START);
+        model_set_resource_state(sim, node, resource, true);
+        resource->outside = true;
+        resource->manual = SIM_MANUAL_UNSEEN;
         break;
     case SIM_END_OUTSIDE_UNIT:
-        if (thing->outside) {
-            model_set(sim, node, thing, false);
+        if (resource->outside) {
+            model_set_resource_state(sim, node, resource, false);
         }
+        break;
+    case SIM_RECOVER_SERVICE:
+        resource->loops = false;
+        if (resource->job == SIM_JOB_LOOPING) {
+            run_systemd_start_job(sim, node, resource);
+        }
+        break;
+    case SIM_ALLOW_START_STOP:
+        resource->start_ms = resource->stop_ms = resource->queue_ms = 0;
+        resource->survives_stop = resource->survives_kill = false;
         break;
     default:
         break;
     }
 }
 
-void lifecycle_repair(struct sim *sim, int node, struct sim_thing *thing, enum sim_fault_kind kind)
-{
-    if (kind == SIM_RECOVER_SERVICE) {
-        thing->loops = false;
-        if (thing->job == SIM_JOB_LOOPING) {
-            run_start(sim, node, thing);
-        }
-        return;
-    }
-    thing->start_ms = thing->stop_ms = thing->queue_ms = 0;
-    thing->survives_stop = thing->survives_kill = false;
-}
-
 /* ---- Shutdown ---------------------------------------------------------------------------- */
 
-/* Runs the stop list as far as it can without waiting. The node's last seconds begin at its end. */
+/* Stops the resources of a node that shuts down, until a stop must be waited for. Schedules the
+ * power-off once all have stopped. */
 static void continue_shutdown(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
-    for (int i = 0; i < at->n_things; i++) {
-        struct sim_thing *thing = &at->thing[i];
+    for (int i = 0; i < at->n_resources; i++) {
+        struct sim_resource *resource = &at->resource[i];
 
-        if (model_moves(sim, thing->name)) {
-            lifecycle_stop(sim, node, thing, false);
-            if (thing->job == SIM_JOB_STOPPING) {
+        if (model_is_resource_movable(sim, resource->name)) {
+            lifecycle_stop_resource(sim, node, resource, false);
+            if (resource->job == SIM_JOB_STOPPING) {
                 return;
             }
         }
     }
-    if (watcher_may_disarm(sim, node)) {
-        watcher_end(&at->watcher);
+    if (self_fencing_may_disarm(sim, node)) {
+        self_fencing_disarm(&at->watcher);
     }
-    /* Windows leaves no proof, and does not wait for the controller. */
-    at->stopped_at_shutdown = lifecycle_sync(sim, node) && at->system != SIM_WINDOWS;
+    /* A Windows node's shutdown does not wait for the controller to see that it has stopped. */
+    at->stopped_at_shutdown = lifecycle_flush_cached_writes(sim, node) && at->system != SIM_WINDOWS;
     at->off_ms = sim->now_ms + (at->system == SIM_WINDOWS ? 1 : SHUTDOWN_WAIT_MS);
 }
 
@@ -211,37 +211,38 @@ void lifecycle_shut_down(struct sim *sim, int node)
     }
 }
 
-void lifecycle_fetch_proof(struct sim *sim, int node)
+void lifecycle_shorten_shutdown(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
     if (at->stopped_at_shutdown && at->off_ms > sim->now_ms + FETCHED_WAIT_MS) {
         at->off_ms = sim->now_ms + FETCHED_WAIT_MS;
-        lifecycle_update(sim);
+        lifecycle_recompute_next_due(sim);
     }
 }
 
 /* ---- Time -------------------------------------------------------------------------------- */
 
-static bool has_timer(const struct sim_thing *thing)
+static bool has_systemd_job_with_end_time(const struct sim_resource *resource)
 {
-    return thing->job != SIM_JOB_NONE && thing->job != SIM_JOB_LOOPING;
+    return resource->job != SIM_JOB_NONE && resource->job != SIM_JOB_LOOPING;
 }
 
-static bool writes(const struct sim *sim, const struct sim_thing *thing)
+static bool is_writing_to_file_share(const struct sim *sim, const struct sim_resource *resource)
 {
-    return !sim_is_stopped(thing) && thing->job != SIM_JOB_QUEUED &&
-           model_is_service(thing->name) && model_moves(sim, thing->name);
+    return !sim_is_resource_stopped(resource) && resource->job != SIM_JOB_QUEUED &&
+           sim_is_service_resource(resource->name) &&
+           model_is_resource_movable(sim, resource->name);
 }
 
-void lifecycle_update(struct sim *sim)
+void lifecycle_recompute_next_due(struct sim *sim)
 {
     int64_t due_ms = GROUP_NEVER_MS;
 
     for (int node = 0; node < sim->n_nodes; node++) {
         struct sim_node *at = &sim->node[node];
         bool caches = sim->has_share && at->delays_writes;
-        int64_t watcher_ms = watcher_update(sim, node);
+        int64_t watcher_ms = self_fencing_update_state(sim, node);
 
         due_ms = watcher_ms < due_ms ? watcher_ms : due_ms;
 
@@ -252,18 +253,20 @@ void lifecycle_update(struct sim *sim)
             continue;
         }
         at->dirty = at->dirty && caches;
-        for (int i = 0; i < at->n_things; i++) {
-            const struct sim_thing *thing = &at->thing[i];
+        for (int i = 0; i < at->n_resources; i++) {
+            const struct sim_resource *resource = &at->resource[i];
 
-            at->dirty = at->dirty || (caches && writes(sim, thing));
-            due_ms = has_timer(thing) && thing->job_ms < due_ms ? thing->job_ms : due_ms;
+            at->dirty = at->dirty || (caches && is_writing_to_file_share(sim, resource));
+            due_ms = has_systemd_job_with_end_time(resource) && resource->job_ms < due_ms
+                         ? resource->job_ms
+                         : due_ms;
         }
         due_ms = at->shuts_down && at->off_ms < due_ms ? at->off_ms : due_ms;
     }
     sim->inside->lifecycle_ms = due_ms > sim->now_ms ? due_ms : sim->now_ms;
 }
 
-void lifecycle_run(struct sim *sim)
+void lifecycle_run_due_jobs(struct sim *sim)
 {
     sim->job_ended_ms = sim->now_ms;
     for (int node = 0; node < sim->n_nodes; node++) {
@@ -275,12 +278,13 @@ void lifecycle_run(struct sim *sim)
         if (!at->on || at->hung) {
             continue;
         }
-        for (int i = 0; i < at->n_things; i++) {
-            if (has_timer(&at->thing[i]) && at->thing[i].job_ms <= sim->now_ms) {
-                finish_job(sim, node, &at->thing[i]);
+        for (int i = 0; i < at->n_resources; i++) {
+            if (has_systemd_job_with_end_time(&at->resource[i]) &&
+                at->resource[i].job_ms <= sim->now_ms) {
+                finish_systemd_job(sim, node, &at->resource[i]);
             }
         }
-        watcher_run(sim, node);
+        self_fencing_handle_timer(sim, node);
         if (at->shuts_down && at->off_ms == GROUP_NEVER_MS) {
             continue_shutdown(sim, node);
         } else if (at->shuts_down && at->off_ms <= sim->now_ms) {
@@ -290,5 +294,5 @@ void lifecycle_run(struct sim *sim)
             at->reboots = reboots;
         }
     }
-    availability_count(sim, SERVE_BY_COMMAND);
+    availability_update(sim, SERVE_BY_COMMAND);
 }

@@ -1,4 +1,4 @@
-/* Places, links, nodes and their things. */
+/* The basic model of the simulator: hosts, network links, nodes and their resources. */
 #include "internal.h"
 
 #include <assert.h>
@@ -7,39 +7,24 @@
 
 /* ---- Places ------------------------------------------------------------------------------ */
 
-static const char *const place_names[SIM_NODE] = {
+const char *const sim_place_name[SIM_NODE] = {
     "controller", "controller2", "client", "gateway", "share", "store",
 };
 
-int sim_find_place(const struct sim *sim, const char *name)
-{
-    int node = names_find(NODES_OF(sim), name), i;
-
-    if (node >= 0) {
-        return SIM_NODE + node;
-    }
-    for (i = 0; name != NULL && i < SIM_NODE; i++) {
-        if (strcmp(place_names[i], name) == 0) {
-            return i;
-        }
-    }
-    return SIM_NOWHERE;
-}
-
-const char *sim_place_name(const struct sim *sim, int place)
+const char *sim_host_name(const struct sim *sim, int place)
 {
     if (place >= SIM_NODE && place < SIM_NODE + sim->n_nodes) {
         return sim->node[place - SIM_NODE].name;
     }
-    return place >= 0 && place < SIM_NODE ? place_names[place] : "nowhere";
+    return place >= 0 && place < SIM_NODE ? sim_place_name[place] : "nowhere";
 }
 
-int model_real_place(const struct sim *sim, int place)
+int model_resolve_controller_host(const struct sim *sim, int place)
 {
     return place == SIM_CONTROLLER && sim->home != GROUP_NOBODY ? SIM_NODE + sim->home : place;
 }
 
-uint64_t model_random(uint64_t *state) /* splitmix64 */
+uint64_t sim_random(uint64_t *state)
 {
     uint64_t z = (*state += 0x9e3779b97f4a7c15u);
 
@@ -48,18 +33,18 @@ uint64_t model_random(uint64_t *state) /* splitmix64 */
     return z ^ (z >> 31);
 }
 
-static bool is_cut(const struct sim_link *link)
+static bool is_link_cut(const struct sim_link *link)
 {
     return link->cut || link->loss >= 1;
 }
 
-static bool is_lost(struct sim *sim, const struct sim_link *link)
+static bool is_packet_lost(struct sim *sim, const struct sim_link *link)
 {
     return link->loss > 0 &&
-           (double)(model_random(&sim->inside->loss_state) >> 11) * 0x1p-53 < link->loss;
+           (double)(sim_random(&sim->inside->loss_state) >> 11) * 0x1p-53 < link->loss;
 }
 
-bool model_carries(struct sim *sim, int from, int to, int64_t *delay_ms)
+bool model_send_datagram(struct sim *sim, int from, int to, int64_t *delay_ms)
 {
     const struct sim_link *link = &sim->link[from][to];
 
@@ -67,11 +52,11 @@ bool model_carries(struct sim *sim, int from, int to, int64_t *delay_ms)
         return true;
     }
     *delay_ms += link->delay_ms;
-    return !is_cut(link) && !is_lost(sim, link);
+    return !is_link_cut(link) && !is_packet_lost(sim, link);
 }
 
-/* A lost packet is sent again after a second, then after two, four … (RFC 6298). */
-bool model_passes(struct sim *sim, int from, int to, int64_t *delay_ms)
+/* A lost packet is resent after 1 s, then 2 s, 4 s and so on (RFC 6298). */
+bool model_send_with_retransmission(struct sim *sim, int from, int to, int64_t *delay_ms)
 {
     const struct sim_link *link = &sim->link[from][to];
     int64_t again_ms = 1000;
@@ -79,31 +64,29 @@ bool model_passes(struct sim *sim, int from, int to, int64_t *delay_ms)
     if (from == to) {
         return true;
     }
-    if (is_cut(link)) {
+    if (is_link_cut(link)) {
         return false;
     }
     *delay_ms += link->delay_ms;
-    while (again_ms < 1000000 && is_lost(sim, link)) {
+    while (again_ms < 1000000 && is_packet_lost(sim, link)) {
         *delay_ms += again_ms;
         again_ms *= 2;
     }
     return true;
 }
 
-bool model_open(const struct sim *sim, int a, int b)
+bool model_is_link_up(const struct sim *sim, int a, int b)
 {
-    return a == b || (!is_cut(&sim->link[a][b]) && !is_cut(&sim->link[b][a]));
+    return a == b || (!is_link_cut(&sim->link[a][b]) && !is_link_cut(&sim->link[b][a]));
 }
 
-/* ---- Nodes and things -------------------------------------------------------------------- */
+/* ---- Nodes and resources ---- */
 
 struct sim_node *sim_add_node(struct sim *sim, const char *name, const char *address)
 {
     struct sim_node *node = &sim->node[sim->n_nodes];
 
-    if (sim->n_nodes == SIM_NODES_MAX) {
-        return NULL;
-    }
+    assert(sim->n_nodes < SIM_NODES_MAX);
     sim->n_nodes++;
     snprintf(node->name, sizeof node->name, "%s", name);
     snprintf(node->address, sizeof node->address, "%s", address);
@@ -119,11 +102,11 @@ void sim_add_address(struct sim *sim, const char *ip, bool apart)
     assert(sim->n_addresses <= SITE_ADDRESSES_MAX);
     snprintf(address->ip, sizeof address->ip, "%.*s", len, ip);
     snprintf(
-        address->thing, sizeof address->thing, "address%s%.*s", apart ? ":" : "", apart ? len : 0,
-        ip);
+        address->resource, sizeof address->resource, "address%s%.*s", apart ? ":" : "",
+        apart ? len : 0, ip);
 }
 
-int model_address(const struct sim *sim, const char *ip, size_t len)
+int model_find_address(const struct sim *sim, const char *ip, size_t len)
 {
     for (int i = 0; i < sim->n_addresses; i++) {
         if (strncmp(sim->address[i].ip, ip, len) == 0 && sim->address[i].ip[len] == '\0') {
@@ -133,134 +116,129 @@ int model_address(const struct sim *sim, const char *ip, size_t len)
     return -1;
 }
 
-bool sim_is_address(const char *thing)
+bool sim_is_address_resource(const char *resource)
 {
-    return thing[0] == 'a' && strncmp(thing, "address", 7) == 0 &&
-           (thing[7] == '\0' || thing[7] == ':');
+    return resource[0] == 'a' && strncmp(resource, "address", 7) == 0 &&
+           (resource[7] == '\0' || resource[7] == ':');
 }
 
-bool model_is_service(const char *thing)
+bool sim_is_service_resource(const char *resource)
 {
-    return thing[0] == 's' && strncmp(thing, "service", 7) == 0 &&
-           (thing[7] == '\0' || thing[7] == ':');
+    return resource[0] == 's' && strncmp(resource, "service", 7) == 0 &&
+           (resource[7] == '\0' || resource[7] == ':');
 }
 
-bool model_means(const char *name, const char *thing)
+bool model_resource_name_matches(const char *name, const char *resource)
 {
-    return strcmp(name, thing) == 0 || (strcmp(name, "service") == 0 && model_is_service(thing)) ||
-           (strcmp(name, "address") == 0 && sim_is_address(thing));
+    return strcmp(name, resource) == 0 ||
+           (strcmp(name, "service") == 0 && sim_is_service_resource(resource)) ||
+           (strcmp(name, "address") == 0 && sim_is_address_resource(resource));
 }
 
-bool model_is_silent(const struct sim *sim, int place)
+bool model_is_host_unresponsive(const struct sim *sim, int place)
 {
     return place >= SIM_NODE &&
            (!sim->node[place - SIM_NODE].on || sim->node[place - SIM_NODE].hung);
 }
 
-static struct sim_thing *find_thing(struct sim_node *node, const char *name)
+static struct sim_resource *find_resource(struct sim_node *node, const char *name)
+{
+    int i = names_find(NAMES_OF(node->resource, node->n_resources), name);
+
+    return i >= 0 ? &node->resource[i] : NULL;
+}
+
+struct sim_resource *sim_node_find_or_add_resource(struct sim_node *node, const char *name)
+{
+    struct sim_resource *resource = find_resource(node, name);
+
+    if (resource == NULL && node->n_resources < SIM_RESOURCES_MAX) {
+        resource = &node->resource[node->n_resources++];
+        memset(resource, 0, sizeof *resource);
+        snprintf(resource->name, sizeof resource->name, "%s", name);
+    }
+    return resource;
+}
+
+bool model_is_resource_movable(const struct sim *sim, const char *resource)
 {
     int i;
 
-    for (i = 0; i < node->n_things; i++) {
-        if (strcmp(node->thing[i].name, name) == 0) {
-            return &node->thing[i];
-        }
-    }
-    return NULL;
-}
-
-struct sim_thing *sim_thing(struct sim_node *node, const char *name)
-{
-    struct sim_thing *thing = find_thing(node, name);
-
-    if (thing == NULL && node->n_things < SIM_THINGS_MAX) {
-        thing = &node->thing[node->n_things++];
-        memset(thing, 0, sizeof *thing);
-        snprintf(thing->name, sizeof thing->name, "%s", name);
-    }
-    return thing;
-}
-
-bool model_moves(const struct sim *sim, const char *thing)
-{
-    int i;
-
-    if (sim->n_addresses > 0 && sim_is_address(thing)) {
+    if (sim->n_addresses > 0 && sim_is_address_resource(resource)) {
         return true;
     }
     for (i = 0; i < sim->inside->n_moves; i++) {
-        if (model_means(sim->inside->moves[i], thing)) {
+        if (model_resource_name_matches(sim->inside->moves[i], resource)) {
             return true;
         }
     }
     return false;
 }
 
-void sim_declare_resource(struct sim *sim, const char *thing, int port, bool exclusive)
+void sim_declare_resource(struct sim *sim, const char *resource, int port, bool exclusive)
 {
     struct sim_inside *inside = sim->inside;
 
-    if (inside->n_resources < SIM_MOVES_MAX) {
-        struct sim_resource *resource = &inside->resource[inside->n_resources++];
+    if (inside->n_declarations < SIM_MOVES_MAX) {
+        struct sim_declaration *declaration = &inside->declaration[inside->n_declarations++];
 
-        snprintf(resource->thing, sizeof resource->thing, "%s", thing);
-        resource->port = port;
-        resource->exclusive = exclusive;
-        sim->has_replica = sim->has_replica || (sim->n_nodes == 2 && replica_is(thing));
+        snprintf(declaration->name, sizeof declaration->name, "%s", resource);
+        declaration->port = port;
+        declaration->exclusive = exclusive;
+        sim->has_replica =
+            sim->has_replica || (sim->n_nodes == 2 && replica_is_drbd_resource_name(resource));
     }
 }
 
-bool model_is_exclusive(const struct sim *sim, const char *thing)
+bool model_is_resource_exclusive(const struct sim *sim, const char *resource)
 {
-    for (int i = 0; i < sim->inside->n_resources; i++) {
-        if (strcmp(sim->inside->resource[i].thing, thing) == 0) {
-            return sim->inside->resource[i].exclusive;
-        }
-    }
-    return true;
+    int i = names_find(NAMES_OF(sim->inside->declaration, sim->inside->n_declarations), resource);
+
+    return i < 0 || sim->inside->declaration[i].exclusive;
 }
 
-struct sim_thing *model_thing(struct sim *sim, int node, const char *name)
+struct sim_resource *model_get_or_create_resource(struct sim *sim, int node, const char *name)
 {
     struct sim_node *at = &sim->node[node];
-    struct sim_thing *thing = find_thing(at, name), *nameless;
+    struct sim_resource *resource = find_resource(at, name), *nameless;
 
-    if (thing != NULL) {
-        return thing;
+    if (resource != NULL) {
+        return resource;
     }
-    /* The service that had no name yet has one now. */
-    nameless = model_is_service(name) ? find_thing(at, "service") : NULL;
+    /* The first named service replaces the node's placeholder resource "service". */
+    nameless = sim_is_service_resource(name) ? find_resource(at, "service") : NULL;
     if (nameless != NULL) {
         snprintf(nameless->name, sizeof nameless->name, "%s", name);
         return nameless;
     }
-    thing = sim_thing(at, name);
-    if (thing != NULL) {
-        /* Nobody changed it yet: it is as it was at the start, or after a boot. */
-        thing->up = at->on && (sim->inside->starts[node] || !model_moves(sim, name));
+    resource = sim_node_find_or_add_resource(at, name);
+    if (resource != NULL) {
+        /* No command has changed the resource yet, so it has its initial or post-boot state. */
+        resource->up =
+            at->on && (sim->inside->starts[node] || !model_is_resource_movable(sim, name));
     }
-    return thing;
+    return resource;
 }
 
-void sim_moves_with_baton(struct sim *sim, const char *thing)
+void sim_add_movable_resource(struct sim *sim, const char *resource)
 {
     struct sim_inside *inside = sim->inside;
     int i;
 
-    if (!model_moves(sim, thing) && inside->n_moves < SIM_MOVES_MAX) {
-        snprintf(inside->moves[inside->n_moves++], SIM_NAME_MAX, "%s", thing);
+    if (!model_is_resource_movable(sim, resource) && inside->n_moves < SIM_MOVES_MAX) {
+        snprintf(inside->moves[inside->n_moves++], SIM_NAME_MAX, "%s", resource);
     }
     for (i = 0; i < sim->n_nodes; i++) {
-        struct sim_thing *made = sim_thing(&sim->node[i], thing);
+        struct sim_resource *created = sim_node_find_or_add_resource(&sim->node[i], resource);
 
-        if (made != NULL) {
-            made->up = inside->starts[i];
+        if (created != NULL) {
+            created->up = inside->starts[i];
         }
     }
-    availability_count(sim, SERVE_BY_START);
+    availability_update(sim, SERVE_BY_START);
 }
 
-void sim_serves_at_start(struct sim *sim, int node)
+void sim_set_initially_active(struct sim *sim, int node)
 {
     struct sim_node *at;
     int i;
@@ -272,60 +250,52 @@ void sim_serves_at_start(struct sim *sim, int node)
     for (i = 0; i < sim->n_nodes; i++) {
         sim->inside->several = sim->inside->several || (i != node && sim->inside->starts[i]);
     }
-    for (i = 0; i < at->n_things; i++) {
-        at->thing[i].up = at->thing[i].up || model_moves(sim, at->thing[i].name);
-        if (sim->peers) { /* no lease covers it yet */
-            exclusion_start_by_hand(&at->thing[i]);
+    for (i = 0; i < at->n_resources; i++) {
+        at->resource[i].up =
+            at->resource[i].up || model_is_resource_movable(sim, at->resource[i].name);
+        if (sim->peers) { /* no lease protects a service that runs when the simulation begins */
+            at->resource[i].manual = SIM_MANUAL_UNSEEN;
         }
     }
-    availability_count(sim, SERVE_BY_START);
+    availability_update(sim, SERVE_BY_START);
 }
 
-static void tell_change(struct sim *sim, int node, const struct sim_thing *thing)
+void model_set_resource_state(struct sim *sim, int node, struct sim_resource *resource, bool up)
 {
-    struct sim_trace trace = {.kind = SIM_TRACE_CHANGE, .node = node};
+    bool changed = resource->up != up, closes_connections = resource->hung || (changed && !up);
 
-    if (sim->on_trace != NULL) {
-        trace.thing = thing->name;
-        trace.up = thing->up;
-        sim->on_trace(sim->on_trace_arg, &trace);
-    }
-}
-
-void model_set(struct sim *sim, int node, struct sim_thing *thing, bool up)
-{
-    bool changed = thing->up != up, lets_go = thing->hung || (changed && !up);
-
-    thing->up = up;
-    thing->hung = up && thing->jammed;
-    thing->crashed = false;
-    thing->job = SIM_JOB_NONE;
+    resource->up = up;
+    resource->hung = up && resource->jammed;
+    resource->crashed = false;
+    resource->job = SIM_JOB_NONE;
     if (!up) {
-        thing->orphaned = thing->outside = false;
-        thing->hand = SIM_HAND_NONE;
-        thing->version = sim->inside->edited ? SIM_ANY_VERSION : 0;
+        resource->orphaned = resource->outside = false;
+        resource->manual = SIM_MANUAL_NONE;
+        resource->version = sim->inside->edited ? SIM_ANY_VERSION : 0;
     }
     for (int i = 0; up && changed && i < sim->n_addresses; i++) {
         struct sim_address *address = &sim->address[i];
 
-        if (strcmp(address->thing, thing->name) == 0) {
+        if (strcmp(address->resource, resource->name) == 0) {
             address->missed = address->will_miss;
             address->will_miss = false;
         }
     }
     if (up) {
-        thing->taken_ms = sim->now_ms;
+        resource->up_since_ms = sim->now_ms;
     }
     if (changed) {
-        tell_change(sim, node, thing);
+        sim_emit_trace(
+            sim, &(struct sim_trace){
+                     .kind = SIM_TRACE_CHANGE, .node = node, .resource = resource->name, .up = up});
     }
-    if (lets_go && sim->node[node].on && model_is_service(thing->name)) {
-        sim_request_hang_up(sim, node);
+    if (closes_connections && sim->node[node].on && sim_is_service_resource(resource->name)) {
+        sim_request_close_dead_connections(sim, node);
     }
 }
 
-/* What runs on it, or waits to run there, is gone. */
-static void lose_commands(struct sim *sim, int node)
+/* Discards the commands that are running or waiting on a node that loses power. */
+static void discard_node_commands(struct sim *sim, int node)
 {
     int i;
 
@@ -333,9 +303,10 @@ static void lose_commands(struct sim *sim, int node)
         struct event *event = &sim->queue->event[i];
 
         if (event->phase != PHASE_FREE && event->parked && event->node == node) {
-            queue_free(sim, event);
-        } else if (event->phase == PHASE_WORKS && event->last_ms != 0 && event->node == node) {
-            event->lost = true; /* its connection does not outlive the machine */
+            queue_free_event(sim, event);
+        } else if (
+            event->phase == PHASE_EXECUTE && event->node_deadline_ms != 0 && event->node == node) {
+            event->lost = true; /* the command's connection dies with the machine */
         }
     }
 }
@@ -347,20 +318,21 @@ void model_power_off(struct sim *sim, int node)
 
     at->on = at->hung = false;
     at->dirty = at->excused = at->shuts_down = at->stopped_at_shutdown = at->reboots = false;
-    at->unheard = false;
-    at->newest_order = 0;
+    at->arp_reply_lost = false;
+    at->newest_operation_ms = 0;
     at->watcher.stopping = false;
-    watcher_end(&at->watcher);
+    self_fencing_disarm(&at->watcher);
     sim->inside->starts[node] = false;
-    for (i = 0; i < at->n_things; i++) {
-        model_set(sim, node, &at->thing[i], false);
+    for (i = 0; i < at->n_resources; i++) {
+        model_set_resource_state(sim, node, &at->resource[i], false);
     }
-    lose_commands(sim, node);
-    sim_guardian_node_off(sim, node);
+    discard_node_commands(sim, node);
+    sim_guardian_on_node_power_off(sim, node);
     for (i = 0; i <= sim->n_nodes; i++) {
         struct sim_instance *instance = &sim->instance[i];
 
-        if (sim_instance_place(instance) == SIM_NODE + node) { /* dead, which is another thing */
+        /* The daemon is now dead, and no longer counts as hung. */
+        if (sim_daemon_get_host(instance) == SIM_NODE + node) {
             instance->hung = instance->stopped = false;
         }
     }
@@ -374,24 +346,26 @@ void model_boot(struct sim *sim, int node)
     at->on = true;
     at->hung = at->reboots = false;
     at->boots++;
-    sim_guardian_node_boots(sim, node);
-    for (i = 0; i < at->n_things; i++) {
-        struct sim_thing *thing = &at->thing[i];
+    sim_guardian_on_node_boot(sim, node);
+    for (i = 0; i < at->n_resources; i++) {
+        struct sim_resource *resource = &at->resource[i];
 
-        model_set(sim, node, thing, !model_moves(sim, thing->name) && !thing->keeps_down);
+        model_set_resource_state(
+            sim, node, resource,
+            !model_is_resource_movable(sim, resource->name) && !resource->keeps_down);
     }
 }
 
-void model_replace(struct sim *sim, int node)
+void model_replace_machine(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
     if (!sim->peers && !at->old.exists) {
         at->old.exists = true;
-        at->old.serves = sim_serves(sim, node);
+        at->old.serves = sim_is_node_serving(sim, node);
         at->old.fencing_token = at->fencing_token;
-        for (int i = 0; i < at->n_things; i++) {
-            at->thing[i].was_up = at->thing[i].up && !at->hung;
+        for (int i = 0; i < at->n_resources; i++) {
+            at->resource[i].was_up = at->resource[i].up && !at->hung;
         }
     }
     memset(&at->fencing_token, 0, sizeof at->fencing_token);
@@ -399,35 +373,35 @@ void model_replace(struct sim *sim, int node)
     model_boot(sim, node);
 }
 
-void model_put_back(struct sim *sim, int node)
+void model_restore_machine(struct sim *sim, int node)
 {
     struct sim_node *at = &sim->node[node];
 
     model_power_off(sim, node);
     model_boot(sim, node);
-    for (int i = 0; i < at->n_things; i++) {
-        if (at->thing[i].was_up) {
-            at->thing[i].was_up = false;
-            model_set(sim, node, &at->thing[i], true);
-            exclusion_start_by_hand(&at->thing[i]);
+    for (int i = 0; i < at->n_resources; i++) {
+        if (at->resource[i].was_up) {
+            at->resource[i].was_up = false;
+            model_set_resource_state(sim, node, &at->resource[i], true);
+            at->resource[i].manual = SIM_MANUAL_UNSEEN;
         }
     }
     at->fencing_token = at->old.fencing_token;
     memset(&at->old, 0, sizeof at->old);
 }
 
-bool model_share_ok(const struct sim *sim, int node)
+bool model_is_file_share_usable(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
     int i;
 
-    for (i = 0; i < at->n_things; i++) {
-        if (strcmp(at->thing[i].name, "share") == 0 && !at->thing[i].up) {
+    for (i = 0; i < at->n_resources; i++) {
+        if (strcmp(at->resource[i].name, "share") == 0 && !at->resource[i].up) {
             return false;
         }
     }
     return at->share == SIM_SHARE_OK && !at->share_cut &&
-           model_open(sim, SIM_NODE + node, SIM_SHARE);
+           model_is_link_up(sim, SIM_NODE + node, SIM_SHARE);
 }
 
 int64_t model_clock_ms(const struct sim *sim, int node, int64_t true_ms)

@@ -1,4 +1,4 @@
-/* Which port of a node is whose: where only one of several services is down, the others answer. */
+/* Maps a node's ports to its services, so that one stopped service does not affect the others. */
 #include "internal.h"
 
 #include <string.h>
@@ -8,11 +8,10 @@
 
 struct known_service {
     const char *name;
-    int port[PORTS_MAX]; /* 0: no more */
+    int port[PORTS_MAX]; /* the list ends at the first 0 */
 };
 
-/* The ports of their own default configuration. What listens where it is told to, as a proxy does,
- * is not here. */
+/* The default ports of well-known services. Proxies, which have no fixed port, are not listed. */
 static const struct known_service services[] = {
     {"postfix", {25, 465, 587}},
     {"exim", {25, 465, 587}},
@@ -41,32 +40,32 @@ static const struct known_service services[] = {
     {"pool-SmarterMail", {80, 443}},
 };
 
-/* "service:postfix@-.service" is known as "postfix". */
-static bool is_named(const char *thing, const char *name)
+/* True if the resource is the service `name`; "service:postfix@-.service" matches "postfix". */
+static bool is_service_named(const char *resource, const char *name)
 {
     size_t len = strlen(name);
 
-    if (strncmp(thing, SERVICE, strlen(SERVICE)) != 0) {
+    if (strncmp(resource, SERVICE, strlen(SERVICE)) != 0) {
         return false;
     }
-    thing += strlen(SERVICE);
-    return strncmp(thing, name, len) == 0 && strchr("@.", thing[len]) != NULL;
+    resource += strlen(SERVICE);
+    return strncmp(resource, name, len) == 0 && strchr("@.", resource[len]) != NULL;
 }
 
-static bool is_known_for(const struct sim *sim, const char *thing, int port)
+static bool is_known_port_of_service(const struct sim *sim, const char *resource, int port)
 {
     size_t i;
     int j;
 
-    for (j = 0; j < sim->inside->n_resources; j++) {
-        const struct sim_resource *resource = &sim->inside->resource[j];
+    for (j = 0; j < sim->inside->n_declarations; j++) {
+        const struct sim_declaration *declaration = &sim->inside->declaration[j];
 
-        if (resource->port == port && strcmp(resource->thing, thing) == 0) {
+        if (declaration->port == port && strcmp(declaration->name, resource) == 0) {
             return true;
         }
     }
     for (i = 0; i < sizeof services / sizeof services[0]; i++) {
-        for (j = 0; j < PORTS_MAX && is_named(thing, services[i].name); j++) {
+        for (j = 0; j < PORTS_MAX && is_service_named(resource, services[i].name); j++) {
             if (services[i].port[j] == port) {
                 return true;
             }
@@ -75,84 +74,88 @@ static bool is_known_for(const struct sim *sim, const char *thing, int port)
     return false;
 }
 
-/* Has the node a service that is known for this port, by what is there or by what the policy acts
- * on? */
-static bool has_owner(const struct sim *sim, const struct sim_node *node, int port)
+/* True if one of the node's services, or one that the policy acts on, is known to use the port. */
+static bool is_port_used_by_any_service(
+    const struct sim *sim, const struct sim_node *node, int port)
 {
     char name[SIM_NAME_MAX];
-    const char *thing;
+    const char *resource;
     int i;
 
-    for (i = 0; i < node->n_things; i++) {
-        if (is_known_for(sim, node->thing[i].name, port)) {
+    for (i = 0; i < node->n_resources; i++) {
+        if (is_known_port_of_service(sim, node->resource[i].name, port)) {
             return true;
         }
     }
-    for (i = 0; (thing = fault_targets_thing(sim, i, name)) != NULL; i++) {
-        if (is_known_for(sim, thing, port)) {
+    for (i = 0; (resource = fault_targets_get_resource_name(sim, i, name)) != NULL; i++) {
+        if (is_known_port_of_service(sim, resource, port)) {
             return true;
         }
     }
     return false;
 }
 
-/* Is it this service that is missed at the port? One without a name is all of them. */
-static bool is_missed(
-    const struct sim *sim, const struct sim_node *node, const char *thing, int port)
+/* True if the port depends on this service. The unnamed "service" stands for all services, and a
+ * port without a known owner depends on every service. */
+static bool port_depends_on_service(
+    const struct sim *sim, const struct sim_node *node, const char *resource, int port)
 {
-    return strcmp(thing, "service") == 0 || is_known_for(sim, thing, port) ||
-           !has_owner(sim, node, port);
+    return strcmp(resource, "service") == 0 || is_known_port_of_service(sim, resource, port) ||
+           !is_port_used_by_any_service(sim, node, port);
 }
 
-bool ports_are_ill(const struct sim *sim, int node, int port, bool *slow)
+bool ports_is_service_broken(const struct sim *sim, int node, int port, bool *slow)
 {
     const struct sim_node *at = &sim->node[node];
     bool broken = at->disk_full;
     int i;
 
     *slow = false;
-    for (i = 0; i < at->n_things; i++) {
-        const struct sim_thing *thing = &at->thing[i];
+    for (i = 0; i < at->n_resources; i++) {
+        const struct sim_resource *resource = &at->resource[i];
 
-        if ((thing->slow || thing->broken) && model_is_service(thing->name) &&
-            is_missed(sim, at, thing->name, port)) {
-            *slow |= thing->slow;
-            broken |= thing->broken;
+        if ((resource->slow || resource->broken) && sim_is_service_resource(resource->name) &&
+            port_depends_on_service(sim, at, resource->name, port)) {
+            *slow |= resource->slow;
+            broken |= resource->broken;
         }
     }
     return broken;
 }
 
-enum event_end ports_answer(const struct sim *sim, int node, int port, bool patient)
+enum event_end ports_connect(const struct sim *sim, int node, int port, bool connect_only)
 {
     const struct sim_node *at = &sim->node[node];
     enum event_end end = END_ANSWERED;
     int i;
 
-    for (i = 0; i < at->n_things; i++) {
-        const struct sim_thing *thing = &at->thing[i];
+    for (i = 0; i < at->n_resources; i++) {
+        const struct sim_resource *resource = &at->resource[i];
 
-        if (!model_is_service(thing->name) || (thing->up && (!thing->hung || patient)) ||
-            edit_model_is_spare(at, thing) || !is_missed(sim, at, thing->name, port)) {
+        if (!sim_is_service_resource(resource->name) ||
+            (resource->up && (!resource->hung || connect_only)) ||
+            edit_model_is_optional_service(at, resource) ||
+            !port_depends_on_service(sim, at, resource->name, port)) {
             continue;
         }
-        if (!thing->up) {
+        if (!resource->up) {
             return END_REFUSED;
         }
-        end = END_SILENT;
+        end = END_NO_RESPONSE;
     }
     return end;
 }
 
-const struct sim_thing *ports_listener(const struct sim *sim, int node, int port)
+const struct sim_resource *ports_find_listener(const struct sim *sim, int node, int port)
 {
     const struct sim_node *at = &sim->node[node];
 
-    for (int i = 0; i < at->n_things; i++) {
-        const struct sim_thing *thing = &at->thing[i];
+    for (int i = 0; i < at->n_resources; i++) {
+        const struct sim_resource *resource = &at->resource[i];
 
-        if (thing->up && model_is_service(thing->name) && is_missed(sim, at, thing->name, port)) {
-            return thing;
+        if (resource->up && sim_is_service_resource(resource->name) &&
+            port_depends_on_service(sim, at, resource->name, port)) {
+            return resource;
         }
     }
     return NULL;

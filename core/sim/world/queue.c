@@ -1,6 +1,6 @@
-/* What is due: a heap by time, then by the order of putting. An event stays where it is in
- * its table while the heap moves only small entries; its number holds its place there, so
- * that it is found without a search. */
+/* The event queue: a binary heap ordered by due time, then by insertion order. Events stay in a
+ * table, and the heap moves only small entries. An event's number contains its table index, so a
+ * lookup needs no search. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -8,89 +8,76 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PLACE_BITS 20
-#define PLACE_MASK ((UINT64_C(1) << PLACE_BITS) - 1)
+#define INDEX_BITS 20
+#define INDEX_MASK ((UINT64_C(1) << INDEX_BITS) - 1)
 
-static bool before(const struct due *a, const struct due *b)
+static bool is_due_before(const struct due *a, const struct due *b)
 {
     return a->at_ms != b->at_ms ? a->at_ms < b->at_ms : a->order < b->order;
 }
 
-static void place(struct sim_queue *queue, int i, const struct due *due)
+static void set_heap_entry(struct sim_queue *queue, int i, const struct due *due)
 {
     queue->heap[i] = *due;
     queue->event[due->event].heap_at = i;
 }
 
-static void rise(struct sim_queue *queue, int i, const struct due *due)
+static void sift_up(struct sim_queue *queue, int i, const struct due *due)
 {
-    while (i > 0 && before(due, &queue->heap[(i - 1) / 2])) {
-        place(queue, i, &queue->heap[(i - 1) / 2]);
+    while (i > 0 && is_due_before(due, &queue->heap[(i - 1) / 2])) {
+        set_heap_entry(queue, i, &queue->heap[(i - 1) / 2]);
         i = (i - 1) / 2;
     }
-    place(queue, i, due);
+    set_heap_entry(queue, i, due);
 }
 
-static void sink(struct sim_queue *queue, int i, const struct due *due)
+static void sift_down(struct sim_queue *queue, int i, const struct due *due)
 {
     for (;;) {
         int child = 2 * i + 1;
 
-        if (child + 1 < queue->n_due && before(&queue->heap[child + 1], &queue->heap[child])) {
+        if (child + 1 < queue->n_due &&
+            is_due_before(&queue->heap[child + 1], &queue->heap[child])) {
             child++;
         }
-        if (child >= queue->n_due || !before(&queue->heap[child], due)) {
+        if (child >= queue->n_due || !is_due_before(&queue->heap[child], due)) {
             break;
         }
-        place(queue, i, &queue->heap[child]);
+        set_heap_entry(queue, i, &queue->heap[child]);
         i = child;
     }
-    place(queue, i, due);
+    set_heap_entry(queue, i, due);
 }
 
-void queue_start(struct sim *sim)
+void queue_free_payload(struct event *event)
 {
-    sim->queue = memory_zeroed(1, sizeof *sim->queue);
-    sim->queue->free = -1;
-}
-
-void queue_drop_more(struct event *event)
-{
-    if (event->more != NULL) {
+    if (event->payload != NULL) {
         if (event->kind >= EVENT_STORE) {
-            kv_call_drop(event->more->call);
-            kv_answer_fini(&event->more->answer);
-            memory_free(event->more->talk);
+            kv_call_unref(event->payload->call);
+            kv_answer_fini(&event->payload->answer);
+            memory_free(event->payload->consent);
         }
-        memory_free(event->more->record);
-        memory_free(event->more->text);
-        memory_free(event->more->out);
-        memory_free(event->more);
-        event->more = NULL;
+        memory_free(event->payload->record);
+        memory_free(event->payload->text);
+        memory_free(event->payload->out);
+        memory_free(event->payload);
+        event->payload = NULL;
     }
 }
 
-void queue_stop(struct sim *sim)
+void queue_destroy(struct sim *sim)
 {
     int i;
 
     for (i = 0; i < sim->queue->n_events; i++) {
-        queue_drop_more(&sim->queue->event[i]);
+        queue_free_payload(&sim->queue->event[i]);
     }
     memory_free(sim->queue->heap);
     memory_free(sim->queue->event);
     memory_free(sim->queue);
-    sim->queue = NULL;
 }
 
-static void queue_grow(struct sim_queue *queue)
-{
-    queue->size = queue->size == 0 ? 64 : queue->size * 2;
-    queue->event = memory_resize(queue->event, (size_t)queue->size * sizeof queue->event[0]);
-    queue->heap = memory_resize(queue->heap, (size_t)queue->size * sizeof queue->heap[0]);
-}
-
-struct event *queue_new(struct sim *sim)
+struct event *queue_new_event(struct sim *sim)
 {
     struct sim_queue *queue = sim->queue;
     struct event *event;
@@ -100,31 +87,34 @@ struct event *queue_new(struct sim *sim)
         queue->free = queue->event[at].next;
     } else {
         if (queue->n_events == queue->size) {
-            queue_grow(queue);
+            queue->size = queue->size == 0 ? 64 : queue->size * 2;
+            queue->event =
+                memory_resize(queue->event, (size_t)queue->size * sizeof queue->event[0]);
+            queue->heap = memory_resize(queue->heap, (size_t)queue->size * sizeof queue->heap[0]);
         }
         at = queue->n_events++;
-        assert(at <= (int)PLACE_MASK);
+        assert(at <= (int)INDEX_MASK);
     }
     event = &queue->event[at];
     memset(event, 0, sizeof *event);
-    event->number = (++queue->made << PLACE_BITS) | (uint64_t)at;
+    event->number = (++queue->made << INDEX_BITS) | (uint64_t)at;
     event->heap_at = -1;
     event->node = GROUP_NOBODY;
     event->began_ms = sim->now_ms;
     return event;
 }
 
-void queue_put(struct sim *sim, struct event *event, int64_t at_ms)
+void queue_insert(struct sim *sim, struct event *event, int64_t at_ms)
 {
     struct sim_queue *queue = sim->queue;
-    struct due due = {at_ms, ++queue->order, (int)(event->number & PLACE_MASK)};
+    struct due due = {at_ms, ++queue->order, (int)(event->number & INDEX_MASK)};
 
     assert(event->heap_at < 0);
     event->at_ms = at_ms;
-    rise(queue, queue->n_due++, &due);
+    sift_up(queue, queue->n_due++, &due);
 }
 
-void queue_take(struct sim *sim, struct event *event)
+void queue_unschedule(struct sim *sim, struct event *event)
 {
     struct sim_queue *queue = sim->queue;
     int at = event->heap_at;
@@ -138,25 +128,25 @@ void queue_take(struct sim *sim, struct event *event)
     if (at == queue->n_due) {
         return;
     }
-    if (at > 0 && before(&last, &queue->heap[(at - 1) / 2])) {
-        rise(queue, at, &last);
+    if (at > 0 && is_due_before(&last, &queue->heap[(at - 1) / 2])) {
+        sift_up(queue, at, &last);
     } else {
-        sink(queue, at, &last);
+        sift_down(queue, at, &last);
     }
 }
 
-void queue_free(struct sim *sim, struct event *event)
+void queue_free_event(struct sim *sim, struct event *event)
 {
-    queue_take(sim, event);
-    queue_drop_more(event);
+    queue_unschedule(sim, event);
+    queue_free_payload(event);
     event->phase = PHASE_FREE;
     event->next = sim->queue->free;
-    sim->queue->free = (int)(event->number & PLACE_MASK);
+    sim->queue->free = (int)(event->number & INDEX_MASK);
 }
 
-struct event *queue_find(struct sim *sim, uint64_t number)
+struct event *queue_find_event(struct sim *sim, uint64_t number)
 {
-    uint64_t at = number & PLACE_MASK;
+    uint64_t at = number & INDEX_MASK;
     struct event *event;
 
     if (at >= (uint64_t)sim->queue->n_events) {
@@ -168,25 +158,25 @@ struct event *queue_find(struct sim *sim, uint64_t number)
 
 void queue_stop_timer(struct sim *sim, uint64_t *timer)
 {
-    struct event *event = queue_find(sim, *timer);
+    struct event *event = queue_find_event(sim, *timer);
 
     if (event != NULL) {
-        queue_free(sim, event);
+        queue_free_event(sim, event);
     }
     *timer = 0;
 }
 
-struct event *queue_first(const struct sim *sim)
+struct event *queue_first_event(const struct sim *sim)
 {
     const struct sim_queue *queue = sim->queue;
 
     return queue->n_due == 0 ? NULL : &queue->event[queue->heap[0].event];
 }
 
-struct event_more *queue_more(struct event *event, const char *words)
+struct event_payload *queue_alloc_payload(struct event *event, const char *action)
 {
-    event->more = memory_zeroed(1, sizeof *event->more);
-    snprintf(event->more->words, sizeof event->more->words, "%s", words);
-    event->more->version = edit_model_cut_version(event->more->words);
-    return event->more;
+    event->payload = memory_calloc(1, sizeof *event->payload);
+    snprintf(event->payload->action, sizeof event->payload->action, "%s", action);
+    event->payload->version = edit_model_strip_version_suffix(event->payload->action);
+    return event->payload;
 }

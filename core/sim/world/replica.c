@@ -1,6 +1,6 @@
-/* A disk that DRBD replicates between two nodes, set up as lua/resources/drbd.lua needs it. The
- * thing "service:drbd:NAME" is up on the primary. Its copy is asked for, and acted on, as
- * "copy:NAME.VERB". A resynchronization takes no time.
+/* Models a disk that DRBD replicates between two nodes, set up as lua/resources/drbd.lua requires.
+ * The resource "service:drbd:NAME" is up on the primary. Queries and actions on a node's copy are
+ * named "copy:NAME.VERB". A resynchronization takes no time.
  *
  * The invariant: Baton never promotes a copy that lacks writes. */
 #include "base/memory.h"
@@ -16,146 +16,152 @@
 #define FOREVER_MS  (3600 * INT64_C(1000))
 
 enum {
-    STALE = 1 << 0,         /* the peer has written without it; DRBD does not know that */
-    OUTDATED = 1 << 1,      /* DRBD was told so */
-    CONSISTENT = 1 << 2,    /* it has booted without its peer, so DRBD can't say */
-    PEER_OUTDATED = 1 << 3, /* the handler has let it go on alone */
-    PROMOTING = 1 << 4,     /* its promotion waits for the handler */
-    DOUBTED = 1 << 5,       /* the controller has seen the peer's handler wait */
+    STALE = 1 << 0,         /* this copy lacks writes of the peer, and DRBD does not know that */
+    OUTDATED = 1 << 1,      /* the copy was marked as outdated in DRBD */
+    CONSISTENT = 1 << 2,    /* booted without the peer, so DRBD can't tell if the copy is current */
+    PEER_OUTDATED = 1 << 3, /* the fence-peer handler has allowed writes without the peer */
+    PROMOTING = 1 << 4,     /* the promotion waits for the fence-peer handler */
+    DOUBTED = 1 << 5,       /* the controller saw the other node's DRBD fence handler waiting */
 };
 
-bool replica_is(const char *thing)
+bool replica_is_drbd_resource_name(const char *resource)
 {
-    return strncmp(thing, PRIMARY, strlen(PRIMARY)) == 0;
+    return strncmp(resource, PRIMARY, strlen(PRIMARY)) == 0;
 }
 
-static bool is_connected(const struct sim *sim)
+static bool are_replicas_connected(const struct sim *sim)
 {
-    return !model_is_silent(sim, SIM_NODE) && !model_is_silent(sim, SIM_NODE + 1) &&
-           model_open(sim, SIM_NODE, SIM_NODE + 1);
+    return !model_is_host_unresponsive(sim, SIM_NODE) &&
+           !model_is_host_unresponsive(sim, SIM_NODE + 1) &&
+           model_is_link_up(sim, SIM_NODE, SIM_NODE + 1);
 }
 
-static bool is_promoting(const struct sim_thing *thing)
+static bool is_drbd_promotion_pending(const struct sim_resource *resource)
 {
-    return thing->job == SIM_JOB_STARTING && (thing->copy & PROMOTING) != 0;
+    return resource->job == SIM_JOB_STARTING && (resource->copy & PROMOTING) != 0;
 }
 
-bool replica_is_suspended(const struct sim *sim, const struct sim_thing *thing)
+bool replica_are_writes_suspended(const struct sim *sim, const struct sim_resource *resource)
 {
-    return sim->has_replica && thing->up && (thing->copy & PEER_OUTDATED) == 0 &&
-           replica_is(thing->name) && !is_connected(sim);
+    return sim->has_replica && resource->up && (resource->copy & PEER_OUTDATED) == 0 &&
+           replica_is_drbd_resource_name(resource->name) && !are_replicas_connected(sim);
 }
 
-bool sim_copy_is_current(const struct sim_thing *thing)
+bool sim_is_drbd_copy_current(const struct sim_resource *resource)
 {
-    return (thing->copy & ~(PEER_OUTDATED | PROMOTING)) == 0;
+    return (resource->copy & ~(PEER_OUTDATED | PROMOTING)) == 0;
 }
 
-void replica_update(struct sim *sim)
+void replica_update_drbd_connections(struct sim *sim)
 {
     for (int node = 0; sim->has_replica && node < sim->n_nodes; node++) {
-        for (int i = 0; i < sim->node[node].n_things; i++) {
-            struct sim_thing *thing = &sim->node[node].thing[i];
+        for (int i = 0; i < sim->node[node].n_resources; i++) {
+            struct sim_resource *resource = &sim->node[node].resource[i];
 
-            if (is_connected(sim)) {
-                thing->job = is_promoting(thing) ? SIM_JOB_NONE : thing->job;
-                thing->copy &= DOUBTED;
+            if (are_replicas_connected(sim)) {
+                resource->job = is_drbd_promotion_pending(resource) ? SIM_JOB_NONE : resource->job;
+                resource->copy &= DOUBTED;
             } else if (
-                !sim->node[node].on && (thing->copy & PEER_OUTDATED) == 0 &&
-                replica_is(thing->name)) {
-                thing->copy |= CONSISTENT;
+                !sim->node[node].on && (resource->copy & PEER_OUTDATED) == 0 &&
+                replica_is_drbd_resource_name(resource->name)) {
+                resource->copy |= CONSISTENT;
             }
         }
     }
 }
 
-static void check_promotion(struct sim *sim, int node, const struct sim_thing *thing)
+static void flag_stale_drbd_promotion(
+    struct sim *sim, int node, const struct sim_resource *resource)
 {
-    if ((thing->copy & STALE) != 0 && sim->unsafe.at_ms < 0) {
+    if ((resource->copy & STALE) != 0 && sim->unsafe.at_ms < 0) {
         sim->unsafe.at_ms = sim->now_ms;
         snprintf(
             sim->unsafe.text, sizeof sim->unsafe.text, "the stale copy of %s on %s was promoted",
-            thing->name + strlen(PRIMARY), sim->node[node].name);
+            resource->name + strlen(PRIMARY), sim->node[node].name);
     }
 }
 
-bool replica_holds_back(struct sim *sim, struct sim_thing *thing)
+bool replica_blocks_drbd_promotion(struct sim *sim, struct sim_resource *resource)
 {
-    thing->copy &= (uint8_t)~PROMOTING;
-    if (!sim->has_replica || !replica_is(thing->name) || is_connected(sim)) {
+    resource->copy &= (uint8_t)~PROMOTING;
+    if (!sim->has_replica || !replica_is_drbd_resource_name(resource->name) ||
+        are_replicas_connected(sim)) {
         return false;
     }
-    if ((thing->copy & (OUTDATED | CONSISTENT | PEER_OUTDATED)) == 0) {
-        thing->copy |= PROMOTING;
-        thing->job = SIM_JOB_STARTING;
-        thing->job_ms = sim->now_ms + FOREVER_MS;
+    if ((resource->copy & (OUTDATED | CONSISTENT | PEER_OUTDATED)) == 0) {
+        resource->copy |= PROMOTING;
+        resource->job = SIM_JOB_STARTING;
+        resource->job_ms = sim->now_ms + FOREVER_MS;
     }
-    return (thing->copy & (OUTDATED | CONSISTENT | PROMOTING)) != 0;
+    return (resource->copy & (OUTDATED | CONSISTENT | PROMOTING)) != 0;
 }
 
-/* As scripts/drbd/copy.sh prints it. */
-static void report_state(
-    struct sim *sim, struct event *event, const struct sim_thing *thing, struct sim_thing *peer)
+/* Formats the state of a DRBD copy as scripts/drbd/copy.sh prints it. */
+static void format_drbd_copy_state(
+    struct sim *sim, struct event *event, const struct sim_resource *resource,
+    struct sim_resource *peer)
 {
-    bool is_suspended = replica_is_suspended(sim, thing);
-    bool waits = is_suspended || is_promoting(thing);
+    bool is_suspended = replica_are_writes_suspended(sim, resource);
+    bool waits = is_suspended || is_drbd_promotion_pending(resource);
 
     if (waits) {
         peer->copy |= DOUBTED;
-    } else if (is_connected(sim)) {
+    } else if (are_replicas_connected(sim)) {
         peer->copy &= (uint8_t)~DOUBTED;
     }
-    event->more->out = memory_zeroed(1, OUTPUT_MAX);
+    event->payload->out = memory_calloc(1, OUTPUT_MAX);
     snprintf(
-        event->more->out, OUTPUT_MAX, "role=%s disk=%s peer=%s suspended=%s waiter=%d handler=yes",
-        thing->up ? "Primary" : "Secondary",
-        (thing->copy & OUTDATED) != 0     ? "Outdated"
-        : (thing->copy & CONSISTENT) != 0 ? "Consistent"
-                                          : "UpToDate",
-        is_connected(sim) ? "UpToDate" : "none", is_suspended ? "fencing" : "no",
+        event->payload->out, OUTPUT_MAX,
+        "role=%s disk=%s peer=%s suspended=%s waiter=%d handler=yes",
+        resource->up ? "Primary" : "Secondary",
+        (resource->copy & OUTDATED) != 0     ? "Outdated"
+        : (resource->copy & CONSISTENT) != 0 ? "Consistent"
+                                             : "UpToDate",
+        are_replicas_connected(sim) ? "UpToDate" : "none", is_suspended ? "fencing" : "no",
         waits ? HANDLER_PID : 0);
 }
 
-static void release(struct sim *sim, int node, struct sim_thing *thing, struct sim_thing *peer)
+static void finish_drbd_fence_peer_handler(
+    struct sim *sim, int node, struct sim_resource *resource, struct sim_resource *peer)
 {
-    if (is_promoting(thing)) {
-        check_promotion(sim, node, thing);
-        model_set(sim, node, thing, true);
+    if (is_drbd_promotion_pending(resource)) {
+        flag_stale_drbd_promotion(sim, node, resource);
+        model_set_resource_state(sim, node, resource, true);
     }
-    if (replica_is_suspended(sim, thing)) {
-        thing->copy |= PEER_OUTDATED;
+    if (replica_are_writes_suspended(sim, resource)) {
+        resource->copy |= PEER_OUTDATED;
         peer->copy |= STALE;
     }
 }
 
-bool replica_serve(struct sim *sim, struct event *event)
+bool replica_handle_request(struct sim *sim, struct event *event)
 {
     char copy[SIM_NAME_MAX], name[2 * SIM_NAME_MAX];
-    const char *verb = exec_split(event->more->words, copy);
-    struct sim_thing *thing, *peer;
+    const char *verb = exec_split_resource_and_verb(event->payload->action, copy);
+    struct sim_resource *resource, *peer;
 
     if (!sim->has_replica || event->node == GROUP_NOBODY ||
         strncmp(copy, COPY, strlen(COPY)) != 0) {
         return false;
     }
     snprintf(name, sizeof name, PRIMARY "%s", copy + strlen(COPY));
-    thing = model_thing(sim, event->node, name);
-    peer = model_thing(sim, 1 - event->node, name);
-    if (thing == NULL || peer == NULL) {
+    resource = model_get_or_create_resource(sim, event->node, name);
+    peer = model_get_or_create_resource(sim, 1 - event->node, name);
+    if (resource == NULL || peer == NULL) {
         return false;
     }
     if (strcmp(verb, "state") == 0) {
-        report_state(sim, event, thing, peer);
+        format_drbd_copy_state(sim, event, resource, peer);
         return true;
     }
     if (strcmp(verb, "release") == 0) {
-        release(sim, event->node, thing, peer);
-    } else if (strcmp(verb, "refuse") == 0 && is_promoting(thing)) {
-        thing->job = SIM_JOB_NONE;
-    } else if (strcmp(verb, "outdate") == 0 && !thing->up && !is_connected(sim)) {
-        thing->copy |= OUTDATED;
+        finish_drbd_fence_peer_handler(sim, event->node, resource, peer);
+    } else if (strcmp(verb, "refuse") == 0 && is_drbd_promotion_pending(resource)) {
+        resource->job = SIM_JOB_NONE;
+    } else if (strcmp(verb, "outdate") == 0 && !resource->up && !are_replicas_connected(sim)) {
+        resource->copy |= OUTDATED;
     }
     event->applied = true;
-    availability_count(sim, SERVE_BY_COMMAND);
+    availability_update(sim, SERVE_BY_COMMAND);
     return true;
 }

@@ -1,46 +1,21 @@
-/* Life and time. */
+/* Creates and frees the simulated world, and advances its virtual clock. */
 #include "sim/world/sim.h"
 #include "base/memory.h"
 #include "internal.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-
-/* ---- The trace, for tests ------------------------------------------------------------------ */
-
-void sim_say(struct sim *sim, const char *format, ...)
-{
-    char line[1200];
-    va_list args;
-    size_t wanted;
-
-    if (!sim->trace_on) {
-        return;
-    }
-    va_start(args, format);
-    vsnprintf(line, sizeof line, format, args);
-    va_end(args);
-    wanted = sim->trace_len + strlen(line) + 40;
-    if (wanted > sim->trace_size) {
-        sim->trace_size = wanted < 65536 ? 65536 : wanted * 2;
-        sim->trace = memory_resize(sim->trace, sim->trace_size);
-    }
-    sim->trace_len += (size_t)snprintf(
-        sim->trace + sim->trace_len, sim->trace_size - sim->trace_len, "%7.2f %s\n",
-        (double)sim->now_ms / 1000, line);
-}
-
-/* ---- Life ---------------------------------------------------------------------------------- */
+/* ---- Creation and destruction ---- */
 
 struct sim *sim_new(uint64_t seed)
 {
-    struct sim *sim = memory_zeroed(1, sizeof *sim);
+    struct sim *sim = memory_calloc(1, sizeof *sim);
 
-    queue_start(sim);
-    sim->inside = memory_zeroed(1, sizeof *sim->inside);
-    sim_instances_open(sim);
-    sim_store_open(sim);
+    sim->queue = memory_calloc(1, sizeof *sim->queue);
+    sim->queue->free = -1;
+    sim->inside = memory_calloc(1, sizeof *sim->inside);
+    sim_daemons_init(sim);
+    sim->store = memory_calloc(1, sizeof *sim->store);
+    sim->store->now.revision = sim->store->term = 1;
+    sim->store->owner = GROUP_NOBODY;
     sim->random_state = seed;
     sim->inside->loss_state = ~seed;
     sim->home = GROUP_NOBODY;
@@ -49,7 +24,7 @@ struct sim *sim_new(uint64_t seed)
     sim->probe_ms = 5;
     sim->record_ms = 2;
     sim->fence = SIM_FENCE_WORKS;
-    sim->count.two_first_ms = sim->unsafe.at_ms = -1;
+    sim->count.split_brain_first_ms = sim->unsafe.at_ms = -1;
     sim->inside->lifecycle_ms = GROUP_NEVER_MS;
     sim->trace_level = WORLD_INFO;
     return sim;
@@ -61,48 +36,48 @@ void sim_free(struct sim *sim)
         return;
     }
     for (int i = 0; i < SIM_INSTANCES; i++) {
-        sim_end_records(sim, sim->instance[i].place);
+        sim_abort_pending_journal_writes(sim, sim->instance[i].place);
     }
-    sim_store_close(sim);
-    queue_stop(sim);
+    sim_store_free(sim);
+    queue_destroy(sim);
     memory_free(sim->inside);
     memory_free(sim->injected_faults);
     memory_free(sim->trace);
     memory_free(sim);
 }
 
-void sim_set_peers(struct sim *sim, const struct sim_peers *peers)
+void sim_enable_peer_mode(struct sim *sim, const struct sim_peers *peers)
 {
     int i;
 
     sim->peers = true;
-    sim->guard_ms = peers->times.guardian_ms;
     sim->inside->setup = *peers;
     for (i = 0; i < SIM_NODES_MAX; i++) {
-        sim->inside->guard[i].there = peers->guardian;
+        sim->inside->guard[i].running = peers->guardian;
     }
 }
 
-/* ---- Time ------------------------------------------------------------------------------------ */
+/* ---- Virtual time ---- */
 
-int64_t sim_due_ms(const struct sim *sim)
+int64_t sim_next_event_ms(const struct sim *sim)
 {
-    const struct event *first = queue_first(sim);
+    const struct event *first = queue_first_event(sim);
 
     return first != NULL && first->at_ms < sim->inside->lifecycle_ms ? first->at_ms
                                                                      : sim->inside->lifecycle_ms;
 }
 
-bool sim_has_job(const struct sim *sim)
+bool sim_has_pending_systemd_job(const struct sim *sim)
 {
     return sim->inside->lifecycle_ms != GROUP_NEVER_MS;
 }
 
 bool sim_step(struct sim *sim, int64_t until_ms)
 {
-    int64_t due_ms = sim_due_ms(sim);
+    int64_t due_ms = sim_next_event_ms(sim);
 
-    if ((queue_first(sim) == NULL && !sim_has_job(sim)) || due_ms > until_ms) {
+    if ((queue_first_event(sim) == NULL && !sim_has_pending_systemd_job(sim)) ||
+        due_ms > until_ms) {
         return false;
     }
     sim->steps++;
@@ -112,12 +87,12 @@ bool sim_step(struct sim *sim, int64_t until_ms)
     } else {
         sim->stuck++;
     }
-    if (sim_has_job(sim) && due_ms == sim->inside->lifecycle_ms) {
-        lifecycle_run(sim);
+    if (sim_has_pending_systemd_job(sim) && due_ms == sim->inside->lifecycle_ms) {
+        lifecycle_run_due_jobs(sim);
     } else {
-        sim_response_due(sim, queue_first(sim));
+        sim_response_handle_event(sim, queue_first_event(sim));
     }
-    sim_store_follow_nodes(sim); /* a fence or a watchdog may have switched a node off */
+    sim_store_update_quorum(sim); /* a fence or a watchdog may have switched a node off */
     return true;
 }
 
@@ -129,5 +104,5 @@ void sim_run(struct sim *sim, int64_t until_ms)
         sim->now_ms = until_ms;
         sim->stuck = 0;
     }
-    sim_account(sim);
+    sim_update_availability_counters(sim);
 }

@@ -1,57 +1,53 @@
-/* The simulated world: a virtual clock and a model of nodes behind the one door.
+/* The simulated world: implements the engine's I/O interface with a virtual clock and a node model.
  *
- * Nothing here happens by itself. `sim_step` takes what is due next, in the order of its
- * time and then of its making, so the same seed and the same faults give the same bytes.
+ * Time advances only in `sim_step`, which handles events in the order of their due time and then of
+ * their creation. The same seed and the same faults therefore give identical output.
  *
- * The model. A *place* is the controller, the client, the gateway, the share's server, the
- * lease store or a node; between each two of them is a link, one for each direction. A node
- * is on, hung or off, has a clock, and has *things*: "address", "service" (or, where there
- * are several, "address:fd00::100" and "service:postfix"; the short name then means all of them),
- * "share", or whatever a policy names. An exec or address
- * request says in `effect` ("service:postfix.start", "address.delete") what it changes, and
- * in `asks` ("service.running", "address.up") what it wants to know; the part before the
- * last dot is the thing. Probes are answered by what the model says: a node that is off or
- * hung is silent, a service that is down refuses, one that hangs says nothing, the floating
- * address leads to the node that took it last. A port that a service of the node is well known for
- * (ports.c) is its alone; all others are every service's.
+ * The model. A *place* is a network location: the controller, the client, the gateway, the file
+ * server, the lease store or a node. Each pair of places has one link per direction. A node is on,
+ * hung or off, and has a clock and named resources (struct sim_resource): "address", "service",
+ * "share", or any name that a policy uses. Several of a kind are "address:fd00::100" or
+ * "service:postfix"; the short name then matches all of them. An exec or address request names its
+ * change ("service:postfix.start", "address.delete") or its query ("service.running",
+ * "address.up"); the part before the last dot is the resource. Probes are answered from the model:
+ * a node that is off or hung does not respond, a stopped service refuses connections, a hung
+ * service does not respond, and a floating address leads to the node that added it last. A
+ * well-known port (ports.c) belongs to its service alone; all other ports belong to every service.
  *
- * A command takes effect at its end, and then its answer sets out: where only the way back is
- * cut it is done and nobody hears of it. It runs on when nobody waits any more. As in the live
- * world the node checks it: it does nothing after its last moment, by the node's uptime, and
- * starts nothing if a newer order was heard there. A node that hangs is a suspended virtual
- * machine: its uptime stands still, and the command ends when it goes on.
+ * A command takes effect when it ends, and its response is sent afterwards: if only the return path
+ * is cut, the command succeeds and the caller never learns that. A command keeps running when the
+ * caller stops waiting. As in the live world, the node rejects a command after its deadline,
+ * measured in the node's uptime, and rejects a start if it has seen a newer operation. A hung node
+ * is a suspended virtual machine: its uptime stops, and its commands end when it resumes.
  *
  * A service has the life cycle of a systemd unit (lifecycle.c). Its start, stop and kill commands
  * return at once and may leave a job, which a status check shows (status.c). Each start is checked
  * against the invariant of exclusion.c.
  *
- * A node *serves* when it is on and not hung, any of its addresses is up (if the group has some)
- * and its services run (hung ones too: they may wake up). The *client* is served when it gets an
- * answer at every address over its link before it gives up: that is what outage means.
+ * A node *serves* if it is on and not hung, one of its addresses is up (if the group has any) and
+ * its services run (hung ones too: they may resume). The *client* is served if it gets a timely
+ * response at every address; any other time counts as outage.
  *
- * Among peers there is a Baton on every node: each has a world of its own (`sim_instance_world`),
- * whose requests set out from its node, whose clock is that node's and drifts with it, and which
- * hangs or is killed by itself. The lease store is a place with a clock that is right; what is
- * asked of it goes over the link there, is done, and its answer sets out: so it may be done and
- * nobody hears of it. What the Batons ask each other goes over the links between their nodes. Each
- * node has a memory for the fencing token of a grant, which survives all but being forgotten.
+ * In peer mode each node has a daemon with its own world (`sim_daemon_io_interface`), whose
+ * requests originate from that node and whose clock drifts with the node's. Each daemon can hang or
+ * be killed separately. The lease store is a place with an exact clock; a call to it may also take
+ * effect although its response is lost. Requests between peers use the links between their nodes.
+ * Each node keeps a fencing token, which survives every fault except the loss of the token.
  *
- * A guardian lives on each node beside its Baton and outlives it. At the moment until which it was
- * armed last it runs the stop list that it was armed with: it removes the addresses, cancels jobs
- * and stops. What is left then, or refuses to stop, is killed after `guard_ms`, the latest that the
- * lease allows. If something survives or the sync fails, it tries again. It hangs with its
- * node, and what was due then is due at once when that goes on. Where there is a watchdog, a node
- * that hangs is off so long after the guardian fed it last, as the real one would.
+ * Each node has a guardian, which outlives the daemon. At its deadline the guardian runs its stop
+ * list: it removes the addresses, cancels jobs and stops the resources. Resources that remain are
+ * killed after `guardian_ms`, the latest time that the lease allows. If a resource survives or the
+ * sync fails, the guardian retries. The guardian hangs with its node, and does overdue work as soon
+ * as the node resumes. With a watchdog, a hung node is reset one timeout after the last feed.
  *
- * The honest limit without a watchdog: a node that hangs for longer than its lease and then goes on
- * serves again until its guardian, due at once, is through; nothing that runs on a node can stop
- * that node from waking up. Where another one has taken over meanwhile, after the guardian was
- * due, two serve for up to `guard_ms`. That is counted in two_woken_ms, and not blamed; everything
- * beyond it is.
+ * Known limit without a watchdog: a node that hangs for longer than its lease serves again when it
+ * resumes, until its guardian has finished; no software on the node can prevent that. If another
+ * node has taken over after the guardian's deadline, there is a split brain for up to
+ * `guardian_ms`. That time is counted in split_brain_resumed_ms and is not blamed on Baton; any
+ * further time is.
  *
- * Faults are data: one row for each kind says how it is written in a scenario, what lifts
- * it and what it does, so the scenarios, the explorer and the manual all have the same.
- */
+ * Faults are data: one table row per kind gives its syntax in a scenario and the fault that lifts
+ * it, so that the scenarios and the explorer use the same definitions. */
 #ifndef BATON_SIM_WORLD_SIM_H
 #define BATON_SIM_WORLD_SIM_H
 
@@ -60,213 +56,214 @@
 #include "engine/world.h"
 
 #define SIM_NODES_MAX        GROUP_NODES_MAX
-#define SIM_THINGS_MAX       (7 + GROUP_RESOURCES_MAX)
+#define SIM_RESOURCES_MAX    (7 + GROUP_RESOURCES_MAX)
 #define SIM_NAME_MAX         64
 #define SIM_SSH_PORT         22
 #define SIM_WINRM_PORT       5986
 #define SIM_WINRM_PLAIN_PORT 5985
-#define SIM_HAND_MS          60000 /* so long what comes from outside goes unseen by who is awake */
+/* Time that a running daemon is given to notice a resource which it has not started. */
+#define SIM_NOTICE_MS 60000
 
-/* A client gives up where an answer takes longer, or where more of its packets, or of those back,
- * are lost. */
-#define SIM_CLIENT_PATIENCE_MS 10000
-#define SIM_CLIENT_LOSS_MAX    0.5
+/* The simulated client gives up if the round trip takes longer than this timeout, or if the packet
+ * loss in either direction exceeds this fraction. */
+#define SIM_CLIENT_TIMEOUT_MS 10000
+#define SIM_CLIENT_LOSS_MAX   0.5
 
 /* ---- Places and links ------------------------------------------------------------------ */
 
 enum sim_place {
     SIM_NOWHERE = -1,
     SIM_CONTROLLER = 0,
-    SIM_CONTROLLER2, /* if two share the group; its clock is the first one's */
+    SIM_CONTROLLER2, /* second controller of a controller pool; uses the first one's clock */
     SIM_CLIENT,
-    SIM_GATEWAY, /* and all that lies behind it: ping hosts, names that are no node's */
+    SIM_GATEWAY, /* also stands for ping hosts and any other unknown host */
     SIM_SHARE,   /* the server of the shared directory */
-    SIM_STORE,   /* the lease store */
-    SIM_NODE,    /* node i is place SIM_NODE + i */
+    SIM_STORE,   /* the simulated etcd cluster, which stores the leases */
+    SIM_NODE,    /* node i is host number SIM_NODE + i */
 };
 #define SIM_PLACES    (SIM_NODE + SIM_NODES_MAX)
 #define SIM_INSTANCES (SIM_NODES_MAX + 2)
 
-struct sim_link { /* one direction */
+struct sim_link { /* one direction of a network link */
     bool cut;
-    double loss;      /* 0 to 1: a packet's chance; a lost one comes again a second later */
-    int64_t delay_ms; /* more than usual */
+    double loss;      /* packet loss probability, 0 to 1; a lost packet is resent after 1 s */
+    int64_t delay_ms; /* additional latency */
 };
 
 /* ---- Faults ------------------------------------------------------------------------------ */
 
 enum sim_fault_kind {
-    SIM_CRASH = 0, /* of a node: off at once, all it ran is gone */
-    SIM_HANG,      /* of a node or the controller: silent, keeps all it has */
-    SIM_HANG_DISK, /* of a node: nobody can log in, no service does its work; the kernel answers */
-    SIM_FILL_NODE_DISK, /* of a node: nothing can be written there, so no service does its work */
-    SIM_REFUSE_LOGIN,   /* of a node: all else there goes on */
+    SIM_CRASH = 0,      /* a node loses power, and all its processes end */
+    SIM_HANG,           /* a node or the controller freezes, and keeps its state */
+    SIM_HANG_DISK,      /* a node's disk hangs: logins and services fail, but the kernel responds */
+    SIM_FILL_NODE_DISK, /* a node's disk is full, so its services can't do their work */
+    SIM_REFUSE_LOGIN,   /* a node rejects logins, and otherwise works */
     SIM_REPLACE,        /* another machine answers under the name of a node */
-    SIM_DELAY_WRITES,   /* of a node: its writes stay in its cache until a sync */
-    SIM_SHUT_DOWN,      /* of a node: it runs the stop list, waits 10 s and is off */
-    SIM_HANG_WATCHER,   /* of self-fencing: systemd's watchdog resets the node */
-    SIM_RECOVER,        /* boots, or goes on where it hung; its disk and its login work */
+    SIM_DELAY_WRITES,   /* a node's writes stay in its cache until a sync */
+    SIM_SHUT_DOWN,      /* a node stops its resources, waits 10 s and powers off */
+    SIM_HANG_WATCHER,   /* the self-fencing watcher hangs, so systemd resets the node */
+    SIM_RECOVER,        /* a node boots or resumes; its disk and login work again */
     SIM_CRASH_SERVICE,
-    SIM_HANG_SERVICE,  /* runs, takes connections, answers nothing */
-    SIM_SLOW_SERVICE,  /* answers SIM_SLOW_SERVICE_MS later, whoever restarts it */
-    SIM_JAM_SERVICE,   /* takes connections, answers nothing, whoever restarts it */
-    SIM_BREAK_SERVICE, /* answers, and does no work, whoever restarts it: its disk is full */
-    SIM_CRASH_LOOP,    /* crashes after each start, and the service manager restarts it */
+    SIM_HANG_SERVICE,  /* a service accepts connections, but never responds */
+    SIM_SLOW_SERVICE,  /* a service responds SIM_SLOW_SERVICE_MS late, even after a restart */
+    SIM_JAM_SERVICE,   /* like SIM_HANG_SERVICE, but a restart does not help */
+    SIM_BREAK_SERVICE, /* a service responds with errors, even after a restart */
+    SIM_CRASH_LOOP,    /* a service crashes after each start, and systemd restarts it */
     SIM_RECOVER_SERVICE,
     SIM_FAIL_UNIT,        /* the unit has failed, and its processes keep running */
-    SIM_RUN_OUTSIDE_UNIT, /* started by hand: the unit is stopped, and only the port shows it */
+    SIM_RUN_OUTSIDE_UNIT, /* a service is started outside systemd; only its open port reveals it */
     SIM_END_OUTSIDE_UNIT,
-    SIM_REFUSE_STOP, /* its stop fails and it goes on running */
+    SIM_REFUSE_STOP, /* the stop command fails, and the service keeps running */
     SIM_REFUSE_START,
     SIM_SLOW_START,
     SIM_SLOW_STOP,
-    SIM_QUEUE_START,  /* a start waits in the job queue */
-    SIM_SURVIVE_STOP, /* its stop succeeds, and its processes keep running until a kill */
+    SIM_QUEUE_START,  /* a service's start waits in systemd's job queue */
+    SIM_SURVIVE_STOP, /* the stop succeeds, but the processes run until a kill */
     SIM_SURVIVE_KILL,
-    SIM_OBEY,
-    SIM_BRING_UP, /* somebody's hand, or another program: a thing is up */
+    SIM_ALLOW_START_STOP,
+    SIM_BRING_UP, /* a person or another program starts a resource */
     SIM_BRING_DOWN,
-    SIM_CUT, /* a link */
+    SIM_CUT, /* a network link drops all packets */
     SIM_LOSSY,
     SIM_SLOW,
     SIM_RESTORE_LINK,
-    SIM_LOSE_SHARE, /* on one node or, with SIM_NOWHERE, for all */
+    SIM_LOSE_SHARE, /* the share is unavailable on one node or, with SIM_NOWHERE, on all */
     SIM_READ_ONLY_SHARE,
     SIM_RESTORE_SHARE,
-    SIM_JUMP_CLOCK,   /* of a node or the controller, by `ms` */
-    SIM_DRIFT_CLOCK,  /* by `value` parts per million from now on */
-    SIM_ACTION_FAILS, /* requests with this effect do nothing and fail */
+    SIM_JUMP_CLOCK,   /* the clock of a node or the controller jumps by `ms` */
+    SIM_DRIFT_CLOCK,  /* the clock drifts by `value` parts per million from now on */
+    SIM_ACTION_FAILS, /* commands with the given name do nothing and fail */
     SIM_ACTION_SLOW,
-    SIM_ACTION_LATE,   /* the order arrives `ms` later, whether anybody waits for it or not */
-    SIM_ACTION_TWICE,  /* the order arrives in time, and again `ms` later */
-    SIM_ACTION_LIES,   /* reports success, does nothing */
-    SIM_ACTION_DENIES, /* does it, reports failure */
+    SIM_ACTION_LATE,   /* the command arrives `ms` late, even if it was cancelled */
+    SIM_ACTION_TWICE,  /* the command arrives on time, and again `ms` later */
+    SIM_ACTION_LIES,   /* the command reports success, but does nothing */
+    SIM_ACTION_DENIES, /* the command takes effect, but reports failure */
     SIM_ACTION_WORKS,
     SIM_FENCE_FAILS,
-    SIM_FENCE_LIES, /* reports success, the node goes on */
+    SIM_FENCE_LIES, /* the fence reports success, but the node keeps running */
     SIM_FENCE_WORKS,
-    SIM_VETO, /* a before-move hook says no */
+    SIM_VETO, /* a before-move hook rejects planned moves */
     SIM_NO_VETO,
     SIM_STEAL_ADDRESS, /* another machine answers for the floating address */
-    SIM_GIVE_ADDRESS_BACK,
-    SIM_MISS_ADDRESS, /* when it moves next, the network learns it only when it is announced again
-                       */
-    SIM_FILL_DISK,    /* of the journal; of one node or, with SIM_NOWHERE, of all */
+    SIM_RELEASE_ADDRESS,
+    /* the network keeps routing a floating address to its old node until it is announced again */
+    SIM_MISS_ADDRESS,
+    SIM_FILL_DISK, /* the journal's disk is full on one node or, with SIM_NOWHERE, on all */
     SIM_FREE_DISK,
-    SIM_POSTPONE, /* the answer that is due next comes `ms` later */
-    /* among peers */
-    SIM_HANG_BATON, /* of a node: its daemon is stopped by a signal, all else there goes on */
-    SIM_RECOVER_BATON,
-    SIM_KILL_GUARDIAN,      /* it is there again when its Baton wants something of it */
-    SIM_LOSE_STORE,         /* it answers nobody; no lease runs out */
-    SIM_RESTORE_STORE,      /* each lease has its whole time again, as after a new leader */
-    SIM_RESTORE_STORE_LATE, /* or its time went on, and what is over is gone at once */
-    SIM_ROLL_BACK_STORE,    /* to what it was before the last grant */
-    SIM_FORGET_FENCING_TOKEN,
+    SIM_POSTPONE, /* the next due response is delayed by `ms` */
+    /* The remaining faults are possible only in peer mode. */
+    SIM_HANG_DAEMON, /* a node's daemon is suspended by a signal; the node keeps running */
+    SIM_RECOVER_DAEMON,
+    SIM_KILL_GUARDIAN,      /* the guardian is killed; the daemon's next request restarts it */
+    SIM_LOSE_STORE,         /* etcd stops responding; no lease expires meanwhile */
+    SIM_RESTORE_STORE,      /* etcd is back; leases restart their TTL, as with a new leader */
+    SIM_RESTORE_STORE_LATE, /* etcd is back; leases that ran out meanwhile expire at once */
+    SIM_ROLL_BACK_STORE,    /* etcd reverts to its state before ownership was last granted */
+    SIM_LOSE_FENCING_TOKEN,
 };
 #define SIM_FAULTS          65
-#define SIM_SLOW_SERVICE_MS 10000 /* as where a name server is dead */
+#define SIM_SLOW_SERVICE_MS 10000 /* typical delay if a name server is down */
 
 struct sim_fault {
     enum sim_fault_kind kind;
-    int place, other;        /* SIM_NOWHERE where there is none; LINK: both */
-    bool one_way;            /* LINK: from `place` to `other` only */
-    char what[SIM_NAME_MAX]; /* a thing, or an effect; "" for the only or any service */
-    int times;               /* ACTION: so many requests; 0: all until it is lifted */
+    int place, other;        /* the fault's host, and a link's other end; SIM_NOWHERE if unused */
+    bool one_way;            /* link faults: only the direction from `place` to `other` */
+    char what[SIM_NAME_MAX]; /* the faulty resource or command; "" for all services */
+    int times;               /* number of commands that the fault affects; 0: all until lifted */
     int64_t ms;
     double value;
 };
 
-enum sim_shape {            /* how the fault is written: what it takes */
-    SIM_SHAPE_NONE = 0,     /* veto() */
-    SIM_SHAPE_NODE,         /* crash "server01" */
-    SIM_SHAPE_SERVICE,      /* crash_service("server01"[, "postfix"]) */
-    SIM_SHAPE_THING,        /* bring_up("server02", "address") */
-    SIM_SHAPE_LINK,         /* cut("controller", "server01"[, { one_way = true }]) */
-    SIM_SHAPE_LINK_VALUE,   /* lossy("client", "server01", 0.3[, { one_way = true }]) */
-    SIM_SHAPE_SHARE,        /* lose_share() or lose_share "server01" */
-    SIM_SHAPE_CLOCK,        /* jump_clock("server01", -3600) */
-    SIM_SHAPE_ACTION,       /* action_fails("address.add"[, { on = "server02", times = 3 }]) */
-    SIM_SHAPE_ACTION_TIME,  /* action_slow("service.start", 20[, { on = …, times = … }]) */
-    SIM_SHAPE_TIME,         /* postpone(1.5) */
-    SIM_SHAPE_JOURNAL,      /* fill_disk() or, among peers, fill_disk "server01" */
-    SIM_SHAPE_ADDRESS,      /* steal_address() for all, or steal_address "fd00::100" */
-    SIM_SHAPE_SERVICE_TIME, /* slow_start("server02", 45[, "postfix"]) */
+enum sim_shape {            /* the arguments that a fault takes in a scenario */
+    SIM_SHAPE_NONE = 0,     /* fault without arguments: veto() */
+    SIM_SHAPE_NODE,         /* fault of a node: crash "server01" */
+    SIM_SHAPE_SERVICE,      /* fault of a service: crash_service("server01"[, "postfix"]) */
+    SIM_SHAPE_RESOURCE,     /* fault of a resource: bring_up("server02", "address") */
+    SIM_SHAPE_LINK,         /* fault of a network link: cut("controller", "server01") */
+    SIM_SHAPE_LINK_VALUE,   /* link fault with a magnitude: lossy("client", "server01", 0.3) */
+    SIM_SHAPE_SHARE,        /* fault of the file share: lose_share() or lose_share "server01" */
+    SIM_SHAPE_CLOCK,        /* fault of a clock: jump_clock("server01", -3600) */
+    SIM_SHAPE_ACTION,       /* fault of a command: action_fails("address.add", { times = 3 }) */
+    SIM_SHAPE_ACTION_TIME,  /* command fault with a duration: action_slow("service.start", 20) */
+    SIM_SHAPE_TIME,         /* fault with only a duration: postpone(1.5) */
+    SIM_SHAPE_JOURNAL,      /* fault of the journal's disk: fill_disk() or fill_disk "server01" */
+    SIM_SHAPE_ADDRESS,      /* fault of a floating address: steal_address(["fd00::100"]) */
+    SIM_SHAPE_SERVICE_TIME, /* service fault with a duration: slow_start("server02", 45) */
 };
 
-struct sim_fault_row {
+struct sim_fault_definition {
     enum sim_fault_kind kind;
-    const char *name; /* in scenarios: "crash_service" */
+    const char *name; /* function name in scenarios, such as "crash_service" */
     enum sim_shape shape;
-    bool lifts;                    /* ends a fault and is none itself */
-    enum sim_fault_kind lifted_by; /* of a fault: what ends it; its own kind: it is over as
-                                      soon as it has happened */
-    bool in_ms;                    /* its number is seconds, kept in `ms`; else in `value` */
-    double least, most;            /* of its number, in the scenario's unit */
-    const char *about;             /* one sentence, for people */
+    bool lifts; /* this fault kind repairs another fault, and is not a fault itself */
+    /* the fault kind that repairs this fault; the fault's own kind if it is instantaneous */
+    enum sim_fault_kind lifted_by;
+    bool in_ms; /* the fault's numeric argument is a duration in `ms`; else it is in `value` */
+    double least, most; /* range of the fault's numeric argument, as written in a scenario */
 };
-const struct sim_fault_row *sim_fault_row(enum sim_fault_kind kind);
-/* Possible among peers only? */
-bool sim_fault_wants_peers(enum sim_fault_kind kind);
-/* Of those: does it strike the store, which controllers that share a group have, too? */
-bool sim_fault_is_of_store(enum sim_fault_kind kind);
+const struct sim_fault_definition *sim_fault_definition(enum sim_fault_kind kind);
+/* True if the fault is possible only in peer mode. */
+bool sim_fault_requires_peer_mode(enum sim_fault_kind kind);
+/* True if the fault affects etcd, which a pool of controllers also uses. */
+bool sim_fault_affects_etcd(enum sim_fault_kind kind);
 
 /* ---- The world --------------------------------------------------------------------------- */
 
-enum sim_job { /* of the service manager; the thing is not up meanwhile */
+enum sim_job { /* pending systemd job; the resource is not up meanwhile */
     SIM_JOB_NONE = 0,
-    SIM_JOB_QUEUED, /* a start waits, and no process exists yet */
+    SIM_JOB_QUEUED, /* the start job waits in systemd's queue, and no process exists yet */
     SIM_JOB_STARTING,
     SIM_JOB_STOPPING,
-    SIM_JOB_LOOPING, /* a crash loop */
+    SIM_JOB_LOOPING, /* the service is in a crash loop */
 };
 
-enum sim_hand { /* did a person start the thing, and has a status check reported it since? */
-    SIM_HAND_NONE = 0,
-    SIM_HAND_UNSEEN,
-    SIM_HAND_SEEN,
+/* Whether a person has started the resource, and whether a status check has reported that since. */
+enum sim_manual_start {
+    SIM_MANUAL_NONE = 0,
+    SIM_MANUAL_UNSEEN,
+    SIM_MANUAL_SEEN,
 };
 
 #define SIM_ANY_VERSION (-1)
 
-struct sim_thing {
+struct sim_resource {
     char name[SIM_NAME_MAX];
     bool up, hung;
-    bool slow, broken, jammed; /* until that is lifted */
-    bool crashed;              /* down by a fault: it comes up again when that is lifted */
-    bool keeps_up, keeps_down; /* refuses to stop, to start */
-    int64_t taken_ms;          /* when it came up last */
+    bool slow, broken, jammed; /* injected service faults, which last until they are lifted */
+    bool crashed;              /* down because of a fault; starts again when the fault is lifted */
+    bool keeps_up, keeps_down; /* injected faults: the stop fails, or the start fails */
+    int64_t up_since_ms;       /* time when the resource last came up */
     enum sim_job job;
-    int64_t job_ms;         /* when the job ends; LOOPING: when it began */
-    bool orphaned, outside; /* it is up, but its unit has failed; or does not know of it */
-    bool port_checked;      /* a status check has seen it listen */
-    enum sim_hand hand;
-    bool auto_restart; /* the service manager has begun its start, and no command */
-    int64_t seen_ms;   /* SEEN: since when */
-    int version;       /* of the commands that have started it: see edit_model.c */
-    bool optional;     /* an edit has added or removed it */
-    bool was_up;       /* on the machine that has lost the node's name */
-    uint8_t copy;      /* of a replicated disk: see replica.c */
-    /* Faults that are in force: */
+    int64_t job_ms;         /* end time of the systemd job; for a crash loop, its start time */
+    bool orphaned, outside; /* running although its systemd unit failed; running outside systemd */
+    bool port_checked;      /* a status check has seen the resource's port open */
+    enum sim_manual_start manual;
+    bool auto_restart; /* systemd, and not a command, has begun the current start */
+    int64_t seen_ms;   /* time when a status check reported the manual start */
+    int version;       /* configuration version that started the resource; see edit_model.c */
+    bool optional;     /* a configuration edit has added or removed the resource */
+    bool was_up;       /* the resource ran on the node's old machine, before SIM_REPLACE */
+    uint8_t copy;      /* state flags of a replicated disk; see replica.c */
+    /* Injected life cycle faults: */
     int64_t start_ms, stop_ms, queue_ms;
     bool survives_stop, survives_kill, loops;
 };
-/* True if the thing has neither a process nor a job. */
-bool sim_is_stopped(const struct sim_thing *thing);
-/* False for a replicated disk whose copy on this node is stale, or can't be known not to be. */
-bool sim_copy_is_current(const struct sim_thing *thing);
+/* True if the resource has neither a process nor a job. */
+bool sim_is_resource_stopped(const struct sim_resource *resource);
+/* False for a replicated disk whose copy on this node is stale, or may be stale. */
+bool sim_is_drbd_copy_current(const struct sim_resource *resource);
 
-struct sim_resource { /* see sim_declare_resource */
-    char thing[SIM_NAME_MAX];
+struct sim_declaration { /* a resource's port and exclusivity, as the policy declares them */
+    char name[SIM_NAME_MAX];
     int port;
     bool exclusive;
 };
 
 struct sim_address {
-    char ip[GROUP_NAME_MAX];  /* without prefix length */
-    char thing[SIM_NAME_MAX]; /* a node has the address while this thing is up there */
-    bool stolen;              /* another machine answers for it */
-    bool will_miss, missed;   /* the network misses its next move; it has missed the last one */
+    char ip[GROUP_NAME_MAX];     /* IP address without prefix length */
+    char resource[SIM_NAME_MAX]; /* name of the resource that holds this address on a node */
+    bool stolen;                 /* another machine answers for the address */
+    bool will_miss, missed;      /* ARP caches will miss the address's next move; missed its last */
 };
 
 enum sim_share {
@@ -281,25 +278,27 @@ enum sim_system {
     SIM_WINDOWS
 };
 
-struct sim_watcher { /* of self-fencing: see watcher.c */
-    int64_t grant;   /* 0: it is not armed */
+struct sim_watcher { /* state of a node's self-fencing watcher; see watcher.c */
+    int64_t grant;   /* number of the self-fencing lease; 0: self-fencing is not armed */
     int64_t lease_ms, watchdog_ms;
-    int64_t echoed_ms, share_ms; /* of the last renewal by the controller, and by the share */
-    bool renews;                 /* the share renews the lease now */
-    bool was_seen;               /* the controller's last answer has shown it as armed */
-    int64_t hung_ms;             /* since when it hangs; 0: it does not */
-    int64_t stop_ms;             /* its orderly stop begins or continues then; 0: never */
-    bool stopping;               /* as the files of these names in lua/scripts/watcher/common.sh */
-    bool kills;                  /* on Windows: its lease has ended */
-    bool died_unseen;            /* on Windows: it is dead, and the controller can't know that */
+    /* when the self-fencing lease was last renewed by the controller, and through the file share */
+    int64_t echoed_ms, share_ms;
+    bool renews;     /* the self-fencing lease is being renewed through the file share */
+    bool was_seen;   /* the last response to the controller showed self-fencing as armed */
+    int64_t hung_ms; /* time when the self-fencing watcher began to hang; 0: not hung */
+    int64_t stop_ms; /* when self-fencing next tries to stop the resources; 0: never */
+    /* Self-fencing is stopping or has stopped the resources, since barred_ms. */
+    bool stopping;
+    bool kills;       /* Windows: the self-fencing lease has expired, so resources are killed */
+    bool died_unseen; /* Windows: the self-fencing watcher died, unknown to the controller */
     int64_t barred_ms;
-    int64_t kill_ms;      /* the orderly stop kills from then on */
-    int64_t last_created; /* the newest grant on the share */
-    int64_t attempt;      /* all grants below this number are revoked */
-    int64_t drilled;      /* all grants below this number get no orderly stop */
+    int64_t kill_ms;      /* time from which self-fencing kills the resources */
+    int64_t last_created; /* number of the newest self-fencing lease on the file share */
+    int64_t attempt;      /* all self-fencing leases below this number are revoked */
+    int64_t drilled;      /* self-fencing leases below this number end without a clean stop */
 };
 
-/* The names of the fence levels that work only on a node which its neighbours don't hear. */
+/* Names of the fence methods that work only if the other nodes get no response from the target. */
 #define SIM_LEVEL_ARP   "ARP silence"
 #define SIM_LEVEL_SHARE "cut off the share"
 
@@ -307,275 +306,276 @@ struct sim_node {
     char name[GROUP_NAME_MAX], address[GROUP_NAME_MAX];
     bool on, hung;
     int boots;
-    bool disk_hangs, disk_full, locked; /* until it recovers; locked: it refuses the login */
+    bool disk_hangs, disk_full, locked; /* node faults until SIM_RECOVER; locked: refuses logins */
     enum sim_share share;
-    enum sim_system system;    /* a program of the other system fails on it */
-    bool delays_writes, dirty; /* dirty: it has writes that have not reached the share yet */
-    bool share_cut;            /* the file server drops its packets, also after a reboot */
-    bool unheard; /* it had an address, and no answer reached the node that asked for that */
-    bool excused; /* see sim_excuse */
+    enum sim_system system;    /* operating system; programs for the other system fail */
+    bool delays_writes, dirty; /* dirty: cached writes have not reached the share yet */
+    bool share_cut;            /* the file server drops the node's packets, also after a reboot */
+    bool arp_reply_lost; /* the node held an address, but its ARP reply did not reach the prober */
+    bool excused;        /* this node is exempt from the split-brain check */
     bool shuts_down, stopped_at_shutdown;
-    bool reboots;     /* it boots 20 s after its shutdown has ended */
-    int64_t off_ms;   /* when its shutdown ends; GROUP_NEVER_MS while the stop list runs */
-    int64_t clock_ms; /* ahead of true time, as of clock_at_ms */
+    bool reboots;     /* the node boots again 20 s after its shutdown has ended */
+    int64_t off_ms;   /* when the shutdown ends; GROUP_NEVER_MS while resources are stopping */
+    int64_t clock_ms; /* offset of the wall clock from simulation time, as of clock_at_ms */
     int64_t clock_at_ms;
     double drift_ppm;
     struct world_fencing_token fencing_token;
     struct sim_watcher watcher;
-    int64_t newest_order;             /* that it has heard since it booted */
-    int64_t hung_at_ms, suspended_ms; /* when it began to hang last; how long it hung before */
-    struct {                          /* the machine that had this name before; nobody reaches it */
+    int64_t newest_operation_ms; /* start time of the newest operation seen since the node booted */
+    /* when the node last began to hang; total duration of its earlier hangs */
+    int64_t hung_at_ms, suspended_ms;
+    struct { /* the unreachable machine that SIM_REPLACE has replaced */
         bool exists, serves;
         struct world_fencing_token fencing_token;
     } old;
-    int64_t jumped_ms; /* what its clock has jumped by, in all: its monotonic clock has not */
-    int n_things;
-    struct sim_thing thing[SIM_THINGS_MAX];
+    int64_t jumped_ms; /* sum of all wall clock jumps, which the monotonic clock ignores */
+    int n_resources;
+    struct sim_resource resource[SIM_RESOURCES_MAX];
 };
 
-/* What happened in the world, for whoever writes it down. Valid during the call. A sleep, a
- * WATCH and a LISTEN are no requests here. Whoever is told changes nothing in the world. */
+/* Events reported to the on_trace callback. The data is valid only during the call, and the
+ * callback must not change the simulation. Sleeps and long polls are not reported. */
 enum sim_trace_kind {
     SIM_TRACE_LOG = 0, /* a line of the daemon's log */
     SIM_TRACE_REQUEST, /* a request was made */
-    SIM_TRACE_ANSWER,  /* a request has ended, with what came of it */
+    SIM_TRACE_ANSWER,  /* a request has ended, with its result */
     SIM_TRACE_OBSERVED,
-    SIM_TRACE_RECORD, /* records became durable */
+    SIM_TRACE_RECORD, /* journal records became durable */
     SIM_TRACE_FAULT,
-    SIM_TRACE_CHANGE,      /* a thing of a node came up or went down, by whatever cause */
-    SIM_TRACE_SERVED,      /* who serves, or whether the client is served, is not as before */
-    SIM_TRACE_GUARD,       /* the guardian of the node begins to stop it (`up`), or is through */
-    SIM_TRACE_SELF_FENCED, /* the lease of its watcher has ended; `up`: late, after a hang */
-    SIM_TRACE_RESET, /* the watchdog has switched the node off: whoever drives the world kills its
-                      Baton before the next step */
+    SIM_TRACE_CHANGE, /* a resource of a node came up or went down, for any reason */
+    SIM_TRACE_SERVED, /* the set of serving nodes or the client's availability has changed */
+    SIM_TRACE_GUARD,  /* the node's guardian begins to stop the service (`up`), or has finished */
+    SIM_TRACE_SELF_FENCED, /* the self-fencing lease has expired; `up`: late, after a hang */
+    /* The watchdog has reset the node; the caller must kill its daemon before the next step. */
+    SIM_TRACE_RESET,
 };
 struct sim_trace {
     enum sim_trace_kind kind;
-    int place; /* LOG, REQUEST, ANSWER, OBSERVED, RECORD: of the Baton whose it is; as for
-                * sim_instance_world
-                */
-    int node;  /* or GROUP_NOBODY */
-    const struct world_log *log;       /* LOG */
-    uint64_t request;                  /* REQUEST, ANSWER: its number */
-    const struct world_request *asked; /* REQUEST */
-    const struct world_result *answer; /* ANSWER */
-    const char *effect;                /* ANSWER: what it changed, whatever it says of itself;
-                                          NULL: nothing */
-    const char *probe;                 /* OBSERVED */
-    enum group_outcome outcome;        /* OBSERVED */
-    const char *detail;                /* OBSERVED */
-    const struct group_record *record; /* RECORD */
-    int n_records;                     /* RECORD */
-    const struct sim_fault *fault;     /* FAULT */
-    const char *thing;                 /* CHANGE */
-    bool up;                           /* CHANGE */
+    /* host of the daemon that logged, made the request, probed or wrote the journal record */
+    int place;
+    int node;                          /* index of the node concerned, or GROUP_NOBODY */
+    const struct world_log *log;       /* the log line, for SIM_TRACE_LOG */
+    uint64_t request;                  /* request number, for SIM_TRACE_REQUEST and _ANSWER */
+    const struct world_request *asked; /* the request, for SIM_TRACE_REQUEST */
+    const struct world_result *answer; /* the result, for SIM_TRACE_ANSWER */
+    const char *effect;         /* SIM_TRACE_ANSWER: the change that the request made, or NULL */
+    const char *probe;          /* probe name, for SIM_TRACE_OBSERVED */
+    enum group_outcome outcome; /* probe outcome, for SIM_TRACE_OBSERVED */
+    const char *detail;         /* probe detail text, for SIM_TRACE_OBSERVED */
+    const struct group_record *record; /* journal records, for SIM_TRACE_RECORD */
+    int n_records;
+    const struct sim_fault *fault; /* the injected fault, for SIM_TRACE_FAULT */
+    const char *resource;          /* resource name, for SIM_TRACE_CHANGE */
+    bool up;                       /* new state of the resource, for SIM_TRACE_CHANGE */
 };
 typedef void sim_trace_fn(void *arg, const struct sim_trace *trace);
 
-/* A Baton in this world: the one controller, or among peers the one on a node. */
+/* One simulated daemon: a controller, or in peer mode the daemon of a node. */
 struct sim_instance {
-    struct world world; /* first: a struct world * is a struct sim_instance * */
+    struct world world; /* the daemon's I/O interface; first member, because it is cast back */
     struct sim *sim;
-    int place;       /* SIM_CONTROLLER, or SIM_NODE + i: the Baton of node i */
-    bool hung;       /* its machine is: answers wait until it goes on */
-    bool stopped;    /* it alone is, by a signal: likewise; what it has begun runs on */
-    bool killed;     /* and no new daemon has asked for anything */
-    bool disk_full;  /* of its journal */
-    int64_t away_ms; /* since when it is hung or stopped, or among peers killed, if it is */
-    int64_t records; /* written */
+    int place;       /* SIM_CONTROLLER, or SIM_NODE + i for the daemon of node i */
+    bool hung;       /* the daemon's machine hangs; responses wait until it resumes */
+    bool stopped;    /* the daemon is suspended by a signal; its commands keep running */
+    bool killed;     /* the daemon was killed, and no successor has made a request yet */
+    bool disk_full;  /* the journal's disk is full */
+    int64_t away_ms; /* time when the daemon hung, was suspended or (in peer mode) was killed */
+    int64_t records; /* number of journal records written */
 };
 
 struct sim {
-    int64_t now_ms; /* true time; what an instance calls now is world_now_ms of its world */
-    struct sim_instance instance[SIM_INSTANCES]; /* the controller's, each node's, controller2's */
-    bool peers;                                  /* there is a daemon on every node */
-    bool shared;                                 /* two controllers share the group */
-    int monitor; /* not among peers: the place of the controller that took the group last */
-    int64_t
-        guard_ms; /* how long a guardian takes to stop; sim_set_peers sets it to the most it may */
+    int64_t now_ms; /* simulation time; each daemon's own clock may drift from it */
+    /* the simulated daemons: the controller, one per node, and the second controller */
+    struct sim_instance instance[SIM_INSTANCES];
+    bool peers;           /* peer mode: a daemon runs on every node */
+    bool shared;          /* two controllers share the group */
+    int controller_place; /* host of the controller that acquired the group last */
     int n_nodes;
     struct sim_node node[SIM_NODES_MAX];
-    struct sim_link link[SIM_PLACES][SIM_PLACES]; /* [from][to] */
-    int home;        /* node on which the controller runs; GROUP_NOBODY: its own.
-                        Who drives the world kills the daemon when it is off. */
-    int n_addresses; /* floating ones */
+    /* network links, indexed by source host, then destination host */
+    struct sim_link link[SIM_PLACES][SIM_PLACES];
+    /* Node on which the controller runs; GROUP_NOBODY: a separate machine. The caller kills the
+     * daemon when that node is off. */
+    int home;
+    int n_addresses; /* number of floating addresses */
     struct sim_address address[SITE_ADDRESSES_MAX];
-    char gateway[GROUP_NAME_MAX];
-    int ssh_port;                         /* what answers there is the node, not a service, as at
-                                             the usual ports of ssh and WinRM */
-    int64_t exec_ms, probe_ms, record_ms; /* how long things take when nothing is wrong */
-    int64_t clock_ms, clock_at_ms;        /* the controller's own clock, as a node's */
+    /* a login port, which is open regardless of the services, like those of ssh and WinRM */
+    int ssh_port;
+    int64_t exec_ms, probe_ms, record_ms; /* durations of commands, probes and journal writes */
+    int64_t clock_ms, clock_at_ms; /* offset of the controller's clock; see struct sim_node */
     double drift_ppm;
-    bool unchecked; /* nodes carry out every order, however late: for tests of the explorer */
+    bool unchecked; /* nodes execute even expired commands; for tests of the explorer */
     bool veto;
     bool has_share, has_replica;
-    int64_t job_ended_ms; /* when a node last finished a job or a shutdown */
-    bool beyond_watcher;  /* a Windows node counts as fenced, but its watcher has failed */
-    bool hears_nodes;     /* a fence relies on ARP, so the nodes' own answers are modelled */
-    bool no_fence_hook;   /* the hooks fence and fence-status fail: there is no program */
-    struct {              /* the first start that broke the invariant of exclusion.c */
-        int64_t at_ms;    /* -1: none did */
+    int64_t job_ended_ms; /* when a node last finished a systemd job or a shutdown */
+    bool beyond_watcher;  /* a Windows node counts as fenced, but its self-fencing has failed */
+    bool models_arp;      /* a fence relies on ARP, so the nodes' ARP replies are modelled */
+    bool no_fence_hook;   /* the fence and fence-status hooks fail because none is installed */
+    struct {              /* the first start of a resource while another node had not stopped */
+        int64_t at_ms;    /* time of the violation; -1: none */
         char text[GROUP_TEXT_MAX * 2];
     } unsafe;
-    enum sim_fault_kind fence; /* SIM_FENCE_WORKS, _FAILS or _LIES */
-    sim_trace_fn *on_trace;    /* may be NULL */
+    enum sim_fault_kind fence; /* whether fencing works, fails or falsely reports success */
+    sim_trace_fn *on_trace;    /* callback for trace events; may be NULL */
     void *on_trace_arg;
-    struct {         /* kept at every change of the model; `sim_account` brings it up to now */
-        int running; /* nodes that serve now */
-        bool client; /* is the client served? */
+    struct { /* availability counters; sim_update_availability_counters brings them up to date */
+        int running; /* number of nodes that serve now */
+        bool client; /* the client is served now */
         int64_t since_ms;
-        int64_t outage_ms, outage_longest_ms; /* since sim_account_from */
-        int64_t two_ms;                       /* two nodes or more served at once, in all */
-        int64_t two_blamed_ms; /* the part of two_ms that a command caused, and not a person or the
-                                  start of the story */
-        int64_t two_woken_ms;  /* two served because one woke up after its lease, until its guardian
-                                  was through: see above. Neither blamed nor avoidable */
-        int64_t two_first_ms;  /* when that first began; -1: never */
-        int64_t unserved_ms;   /* since when the client is not served, if it isn't */
+        int64_t outage_ms, outage_longest_ms; /* total and longest outage since the last reset */
+        int64_t split_brain_ms;               /* total time in which two or more nodes served */
+        /* Part of split_brain_ms caused by Baton, and not by a person or the initial state. */
+        int64_t split_brain_blamed_ms;
+        /* Unavoidable part of split_brain_ms: a node resumed after its lease had expired, and its
+         * guardian had not finished yet. */
+        int64_t split_brain_resumed_ms;
+        int64_t
+            split_brain_first_ms; /* start of the first split brain that Baton caused; -1: none */
+        int64_t unserved_ms;      /* start of the current outage, if the client is not served */
     } count;
-    struct sim_queue *queue;                    /* what is due */
-    struct sim_store *store;                    /* the lease store */
-    struct sim_inside *inside;                  /* what is nobody else's */
-    struct sim_injected_fault *injected_faults; /* ACTION faults that are in force */
+    struct sim_queue *queue;                    /* pending events */
+    struct sim_store *store;                    /* the simulated etcd */
+    struct sim_inside *inside;                  /* state that is private to core/sim/world */
+    struct sim_injected_fault *injected_faults; /* command faults that are in force */
     int n_injected;
     uint64_t random_state;
-    int64_t steps; /* events taken, in all */
-    int64_t stuck; /* events taken since the clock last moved */
-    /* For tests: lines of log with virtual time. Not kept unless trace_on. */
+    int64_t steps; /* total number of events handled */
+    int64_t stuck; /* number of events handled since the clock last advanced */
+    /* For tests: log lines with virtual timestamps, collected only if trace_on is set. */
     bool trace_on;
     char *trace;
     size_t trace_len, trace_size;
-    enum world_level trace_level; /* lines below it are not kept */
+    enum world_level trace_level; /* minimum level of the collected log lines */
 };
 
 struct sim *sim_new(uint64_t seed);
 void sim_free(struct sim *sim);
 
-/* NULL where there are too many. Names are copied. */
+/* Adds a node, and copies the strings. There must be fewer than SIM_NODES_MAX. */
 struct sim_node *sim_add_node(struct sim *sim, const char *name, const char *address);
 
-/* A floating address, with or without its prefix length. `apart`: it comes and goes by itself, as
- * the thing "address:IP"; else it does so with all others, as "address". */
+/* Adds a floating address, with or without its prefix length. If `apart` is set, the address is a
+ * resource of its own, "address:IP"; else all addresses move together as the resource "address". */
 void sim_add_address(struct sim *sim, const char *ip, bool apart);
-bool sim_is_address(const char *thing);
+bool sim_is_address_resource(const char *resource);
+bool sim_is_service_resource(const char *resource);
+/* True for a verb that brings a resource down, such as "stop" in "service.stop". */
+bool sim_is_stop_verb(const char *verb);
 
-/* The thing of that name; made (down) if the node doesn't have it yet. NULL: too many.
- * Who changes it calls sim_changed after. */
-struct sim_thing *sim_thing(struct sim_node *node, const char *name);
-/* The model was changed from outside: count anew who serves. */
-void sim_changed(struct sim *sim);
+/* Returns the node's resource of that name, and creates it (down) if necessary; NULL if there are
+ * too many. After changing the resource, call sim_recompute_availability. */
+struct sim_resource *sim_node_find_or_add_resource(struct sim_node *node, const char *name);
+/* Recomputes which nodes serve, after the caller has changed the model directly. */
+void sim_recompute_availability(struct sim *sim);
 
-/* A thing that a policy's start brings up ("address", "service:postfix"): it is up where the
- * service is, and down on a node that booted. All others are up on every node, and come up
- * with it. To be said before the first request; a thing that no one named is made then. */
-void sim_moves_with_baton(struct sim *sim, const char *thing);
-/* Declares a resource's thing: the port at which it listens (0: not known), and whether it must
- * never run on two nodes. A thing that is not declared is exclusive. */
-void sim_declare_resource(struct sim *sim, const char *thing, int port, bool exclusive);
-/* From now on, requests may have the commands of another version. */
-void sim_edit_commands(struct sim *sim);
-/* A policy was loaded again, and may have other resources. New ones are down on all nodes. */
-void sim_edit_resources(struct sim *sim, const struct sim_resource *resource, int count);
-/* A person or a fence has reported the node as stopped. Whatever runs on the node is not Baton's
- * fault, until the node boots or Baton starts something there. */
-void sim_excuse(struct sim *sim, int node);
-/* An effect that an action of the policy declares: faults may name it, and its thing. */
-void sim_declares(struct sim *sim, const char *effect);
-/* Is a thing missing on the node that the policy only requires, and can't start? */
-bool sim_lacks_requirement(const struct sim *sim, int node);
-/* This node serves at the start. More than one call: several serve. */
-void sim_serves_at_start(struct sim *sim, int node);
+/* Declares a resource that a policy's start brings up ("address", "service:postfix"): it is up on
+ * the active node, and down after a boot. All other resources are up on every node that is on. Call
+ * this before the first request; undeclared resources are created on first use. */
+void sim_add_movable_resource(struct sim *sim, const char *resource);
+/* Declares the port on which a resource listens (0: unknown), and whether the resource must never
+ * run on two nodes. An undeclared resource is exclusive. */
+void sim_declare_resource(struct sim *sim, const char *resource, int port, bool exclusive);
+/* Marks the configuration as edited: later requests may use changed resource commands. */
+void sim_mark_config_edited(struct sim *sim);
+/* Applies the resource list of a reloaded policy. New resources are down on all nodes. */
+void sim_apply_edited_resource_list(
+    struct sim *sim, const struct sim_declaration *declaration, int count);
+/* Records that a person or a fence has reported the node as stopped. Resources that run on the node
+ * are not blamed on Baton, until the node boots or Baton starts a resource on it. */
+void sim_exempt_from_split_brain_check(struct sim *sim, int node);
+/* Registers the name of a policy command ("service.start"), so that faults may refer to it. */
+void sim_declare_command_name(struct sim *sim, const char *effect);
+/* True if a resource is down on the node that the policy requires but can't start. */
+bool sim_is_required_resource_down(const struct sim *sim, int node);
+/* Makes the node serve at the start of the simulation. May be called for several nodes. */
+void sim_set_initially_active(struct sim *sim, int node);
 
-/* Among peers: the times that the store and the guardians go by. To be said before the first
- * request. The store's own clock is true time. */
+/* Settings for peer mode: a daemon on every node, and the group's lease in etcd. */
 struct sim_peers {
     struct lease_times times;
-    bool guardian;     /* there is one on each node */
-    bool peer_consent; /* the Batons answer each other */
+    bool guardian;     /* each node has a guardian */
+    bool peer_consent; /* peers may agree on the active node while etcd is down */
 };
-/* The times are taken as they are, checked or not. */
-void sim_set_peers(struct sim *sim, const struct sim_peers *peers);
-/* The store has `total` members, of which `on_node[i]` run on node i. It is lost while no majority
- * of them runs, and to whoever is cut off from a majority. Until this is called none is on a node.
- */
-void sim_place_store(struct sim *sim, int total, const int on_node[SIM_NODES_MAX]);
-/* The world of a daemon: SIM_CONTROLLER, SIM_CONTROLLER2, or among peers SIM_NODE + i. Its requests
- * set out from there; among peers it acts on its own node only, and all its times are of that
- * node's clock. */
-struct world *sim_instance_world(struct sim *sim, int place);
-/* Another number for each place, and after each boot there. Never 0. */
-uint32_t sim_machine(const struct sim *sim, int place);
-/* Does the Baton there hang, alone or with its machine? Then it answers nobody. */
-bool sim_hangs(const struct sim *sim, int place);
+/* Enables peer mode; call it before the first request. The lease times are not validated. */
+void sim_enable_peer_mode(struct sim *sim, const struct sim_peers *peers);
+/* Gives etcd `total` members, of which `on_node[i]` run on node i. etcd is unavailable without a
+ * majority, and to any host that is cut off from the majority. By default no member runs on a
+ * node. */
+void sim_set_etcd_members(struct sim *sim, int total, const int on_node[SIM_NODES_MAX]);
+/* Returns the I/O interface of the daemon on host SIM_CONTROLLER, SIM_CONTROLLER2 or, in peer mode,
+ * SIM_NODE + i. Its requests originate from that host. A peer acts only on its own node, and uses
+ * that node's clock. */
+struct world *sim_daemon_io_interface(struct sim *sim, int place);
+/* Returns a non-zero ID that differs for each simulated host and for each boot of that host. */
+uint32_t sim_machine_boot_id(const struct sim *sim, int place);
+/* True if the daemon at `place` does not respond because it or its machine hangs. */
+bool sim_is_daemon_hung(const struct sim *sim, int place);
 
-/* Place of that name: "controller", "client", "gateway", "share", "store" or a node's;
- * SIM_NOWHERE if there is none. And the other way round. */
-int sim_find_place(const struct sim *sim, const char *name);
-const char *sim_place_name(const struct sim *sim, int place);
+/* Names of the simulated hosts that are not nodes: "controller", "client" … */
+extern const char *const sim_place_name[SIM_NODE];
+const char *sim_host_name(const struct sim *sim, int place);
 
-/* Let a fault happen, or lift one, now. BATON_INVALID where it can't be: says what there
- * is instead. */
-enum baton_err sim_inject(
+/* Injects or lifts a fault now. If the fault is impossible, returns BATON_INVALID with a message
+ * that lists the valid choices. */
+enum baton_err sim_inject_fault(
     struct sim *sim, const struct sim_fault *fault, struct baton_error *error);
-/* As a scenario writes it: `cut("controller", "server01", { one_way = true })`. */
-void sim_fault_print(const struct sim *sim, const struct sim_fault *fault, char *text, size_t size);
-/* In words: "the link from controller to server01 is cut". */
+/* Formats a fault in scenario syntax: `cut("controller", "server01", { one_way = true })`. */
+void sim_fault_format_as_lua(
+    const struct sim *sim, const struct sim_fault *fault, char *text, size_t size);
+/* Formats a fault as a sentence: "the link from controller to server01 is cut". */
 void sim_fault_describe(
     const struct sim *sim, const struct sim_fault *fault, char *text, size_t size);
 
-/* When the next event is due, GROUP_NEVER_MS if nothing is. */
-int64_t sim_due_ms(const struct sim *sim);
-/* Let the clock go to the next event and take it. False, and nothing done, where there is
- * none before or at `until_ms`. */
+/* Returns the due time of the next event, or GROUP_NEVER_MS if there is none. */
+int64_t sim_next_event_ms(const struct sim *sim);
+/* Advances the clock to the next event and handles it. Returns false, and does nothing, if no event
+ * is due by `until_ms`. */
 bool sim_step(struct sim *sim, int64_t until_ms);
-/* All of them, and then the clock to `until_ms`. */
+/* Handles all events that are due by `until_ms`, and then advances the clock to that time. */
 void sim_run(struct sim *sim, int64_t until_ms);
 
-/* Bring the counts up to now. sim_account_from forgets outage until now: start-up, during
- * which nobody expects service, is not counted. */
-void sim_account(struct sim *sim);
-void sim_account_from(struct sim *sim);
-/* Does this node serve, in truth? */
-bool sim_serves(const struct sim *sim, int node);
-/* Is an order on its way that its node would still carry out, though nobody waits for it? */
-bool sim_has_late_order(const struct sim *sim);
-/* True while a node works on a job or shuts down. */
-bool sim_has_job(const struct sim *sim);
-/* SIM_ROLL_BACK_STORE goes back to what the store has now. Among peers each grant does this. */
+/* sim_update_availability_counters brings the availability counters up to the current time.
+ * sim_reset_outage_counters also zeroes the outage, so that startup is not counted. */
+void sim_update_availability_counters(struct sim *sim);
+void sim_reset_outage_counters(struct sim *sim);
+/* True if the node really serves according to the model, whatever the daemons believe. */
+bool sim_is_node_serving(const struct sim *sim, int node);
+/* True if a command is in transit that its node would still execute, although no caller waits. */
+bool sim_has_orphaned_command(const struct sim *sim);
+/* True while a node works on a systemd job or shuts down. */
+bool sim_has_pending_systemd_job(const struct sim *sim);
+/* Saves etcd's content for SIM_ROLL_BACK_STORE. In peer mode each ownership grant also does so. */
 void sim_back_up_store(struct sim *sim);
-/* Is `place` cut off from the nodes that have a majority of the store's members? */
-bool sim_store_is_cut_off(const struct sim *sim, int place);
-/* Rises with each change of a key. */
+/* True if the host `place` can't reach a majority of etcd's members. */
+bool sim_store_is_cut_off_from_quorum(const struct sim *sim, int place);
+/* Returns the simulated etcd's revision, which increases with each change of a key. */
 int64_t sim_store_revision(const struct sim *sim);
-/* The lease store answers nobody. */
-bool sim_store_is_lost(const struct sim *sim);
-/* Among peers: the guardian of this node was killed, and no other one is armed yet: until then
- * nothing stops the service where its Baton can't. */
+/* True if the simulated etcd responds to no client. */
+bool sim_store_is_unavailable(const struct sim *sim);
+/* Peer mode: true if the node's guardian was killed and no new one is armed yet. Until then nothing
+ * stops the service if the daemon fails. */
 bool sim_guardian_is_dead(const struct sim *sim, int node);
-/* Among peers: whom the lease store names as the owner now, in truth, whoever can reach it; and
- * the epoch of the last grant in it, which may be NULL. GROUP_NOBODY where nobody has the baton or
- * all in the store is lost. */
-int sim_owner(const struct sim *sim, int64_t *epoch);
+/* Peer mode: returns the node that etcd records as the owner, regardless of reachability;
+ * GROUP_NOBODY if there is none. Stores the current epoch in `*epoch` unless that is NULL. */
+int sim_store_get_group_owner(const struct sim *sim, int64_t *epoch);
 
-/* The daemon is killed: nothing that it waits for is answered any more. Requests under way
- * take effect on the nodes all the same; records not durable yet are lost, unless
- * `keep_records`: then they are durable now. The caller frees the controller before the next
- * sim_step, and what that still hands to the journal is lost too; the next request is the
- * new daemon's. What waits for a record hears at the next step, or by sim_free, that it
- * failed, and can free what it holds. */
-void sim_kill(struct sim *sim, int place, bool keep_records);
-/* What waits for a record of the daemon that was killed there hears now what came of it. */
-void sim_end_records(struct sim *sim, int place);
+/* Kills the daemon at `place`, so that its pending requests get no response. Commands in transit
+ * still take effect on the nodes. Pending journal records are lost, or become durable if
+ * `keep_records` is set. The caller must free the controller before the next sim_step; records that
+ * the controller writes until then are lost, and the next request belongs to the new daemon. The
+ * callback of a lost record is called with an error at the next step or by sim_free. */
+void sim_kill_daemon(struct sim *sim, int place, bool keep_records);
+/* Calls the callbacks of the killed daemon's pending journal writes now. */
+void sim_abort_pending_journal_writes(struct sim *sim, int place);
 
-/* A hash of the model without the clock: what a node is and has, links, faults in force, and
- * what is under way, by how long it still takes. Equal for worlds that go on alike. */
-uint64_t sim_digest(const struct sim *sim);
-/* For a digest: what the number of a lease, or a revision, stands for in the store now. `arg` is
- * the sim. */
-uint64_t sim_name_lease(const void *arg, int64_t lease);
-uint64_t sim_name_revision(const void *arg, int64_t revision);
+/* Returns a hash of the model without the absolute time: nodes, links, active faults, and pending
+ * events with their remaining time. Worlds that will behave alike have equal hashes. */
+uint64_t sim_hash_state(const struct sim *sim);
+/* Map an etcd lease ID or revision to a canonical value for the state hash. `arg` is the sim. */
+uint64_t sim_lease_to_hash_input(const void *arg, int64_t lease);
+uint64_t sim_etcd_revision_to_hash_input(const void *arg, int64_t revision);
 
-/* Add a line of the story to the trace. */
-void sim_say(struct sim *sim, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Returns the next number of the splitmix64 generator (Steele, Lea, Flood). */
+uint64_t sim_random(uint64_t *state);
 
 #endif

@@ -1,5 +1,5 @@
-/* The answer to a status check: one numbered line for each item of "status:ITEM,ITEM", as the
- * scripts of lua/resource.lua print them. An item is a thing, "port:25" or "node". */
+/* Builds the output of a status check: one numbered line for each item of "status:ITEM,ITEM", as
+ * the scripts of lua/resource.lua print them. An item is a resource, "port:25" or "node". */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -8,120 +8,128 @@
 #include <string.h>
 
 #define LINE_MAX_BYTES (SIM_NAME_MAX + 96)
-#define LOOP_MS        3000 /* a service in a crash loop runs for a third of this, again and again */
+/* period of a crash loop; the service runs for a third of each period */
+#define LOOP_MS 3000
 
-static void format_port(struct sim *sim, int node, int port, char *text, size_t size)
+static void format_port_status(struct sim *sim, int node, int port, char *text, size_t size)
 {
-    const struct sim_thing *thing = ports_listener(sim, node, port);
+    const struct sim_resource *resource = ports_find_listener(sim, node, port);
 
-    if (thing == NULL) {
+    if (resource == NULL) {
         snprintf(text, size, "stopped: nobody listens");
         return;
     }
-    model_thing(sim, node, thing->name)->port_checked = true;
-    if (thing->outside) {
-        snprintf(text, size, "running: pid 4711 (%s)", thing->name + strcspn(thing->name, ":") + 1);
+    model_get_or_create_resource(sim, node, resource->name)->port_checked = true;
+    if (resource->outside) {
+        snprintf(
+            text, size, "running: pid 4711 (%s)",
+            resource->name + strcspn(resource->name, ":") + 1);
     } else {
-        snprintf(text, size, "running: %s", thing->name);
+        snprintf(text, size, "running: %s", resource->name);
     }
 }
 
-static void format_thing(
-    const struct sim *sim, const struct sim_thing *thing, char *text, size_t size)
+static void format_resource_status(
+    const struct sim *sim, const struct sim_resource *resource, char *text, size_t size)
 {
     static const char *const jobs[] = {
         [SIM_JOB_QUEUED] = "starting: a start job is queued",
         [SIM_JOB_STARTING] = "starting: activating",
         [SIM_JOB_STOPPING] = "stopping: deactivating",
     };
-    int64_t loop_ms = sim->now_ms - thing->job_ms;
+    int64_t loop_ms = sim->now_ms - resource->job_ms;
     bool runs = loop_ms % LOOP_MS >= LOOP_MS * 2 / 3;
 
-    if (thing->job == SIM_JOB_LOOPING) {
+    if (resource->job == SIM_JOB_LOOPING) {
         snprintf(
             text, size, "%s restarts=%lld: %s", runs ? "running" : "starting",
             (long long)(loop_ms / LOOP_MS), runs ? "active" : "activating (auto-restart)");
-    } else if (thing->job != SIM_JOB_NONE) {
-        snprintf(text, size, "%s", jobs[thing->job]);
-    } else if (thing->orphaned) {
+    } else if (resource->job != SIM_JOB_NONE) {
+        snprintf(text, size, "%s", jobs[resource->job]);
+    } else if (resource->orphaned) {
         snprintf(text, size, "failed: processes remain without an active unit");
-    } else if (thing->up && !thing->outside) {
+    } else if (resource->up && !resource->outside) {
         snprintf(text, size, "running: active");
     } else {
         snprintf(text, size, "stopped: inactive");
     }
 }
 
-/* "address" may stand for several things. The first one that is not stopped answers for all. */
-static const struct sim_thing *find_item(struct sim *sim, int node, const char *item)
+/* Returns the resource that a status check names. If the name matches several, as "address" may,
+ * the first one that is not stopped represents all. */
+static const struct sim_resource *find_status_resource(struct sim *sim, int node, const char *item)
 {
     const struct sim_node *at = &sim->node[node];
-    const struct sim_thing *found = NULL;
+    const struct sim_resource *found = NULL;
 
-    for (int i = 0; i < at->n_things; i++) {
-        if (model_means(item, at->thing[i].name) && (found == NULL || sim_is_stopped(found))) {
-            found = &at->thing[i];
+    for (int i = 0; i < at->n_resources; i++) {
+        if (model_resource_name_matches(item, at->resource[i].name) &&
+            (found == NULL || sim_is_resource_stopped(found))) {
+            found = &at->resource[i];
         }
     }
     if (found == NULL) {
-        found = model_thing(sim, node, item);
-        availability_count(sim, SERVE_BY_COMMAND);
+        found = model_get_or_create_resource(sim, node, item);
+        availability_update(sim, SERVE_BY_COMMAND);
     }
     return found;
 }
 
-static void format_item(struct sim *sim, struct event *event, char *item, char *text, size_t size)
+static void format_status_output_line(
+    struct sim *sim, struct event *event, char *item, char *text, size_t size)
 {
     struct sim_node *at = &sim->node[event->node];
-    int version = edit_model_cut_version(item);
-    const struct sim_thing *thing, *seen = NULL;
+    int version = edit_model_strip_version_suffix(item);
+    const struct sim_resource *resource, *seen = NULL;
 
     if (strncmp(item, "port:", 5) == 0) {
         int port = (int)strtol(item + 5, NULL, 10);
 
-        format_port(sim, event->node, port, text, size);
-        seen = ports_listener(sim, event->node, port);
+        format_port_status(sim, event->node, port, text, size);
+        seen = ports_find_listener(sim, event->node, port);
     } else if (strcmp(item, "node") == 0) {
         char grant[32] = "";
 
         if (at->watcher.grant != 0) {
             snprintf(grant, sizeof grant, " grant=%lld", (long long)at->watcher.grant);
         } else {
-            watcher_report_none(sim, event->node);
+            self_fencing_mark_seen_disarmed(sim, event->node);
         }
         snprintf(
             text, size, "%s%s: boot-%d", at->stopped_at_shutdown ? "stopped" : "running", grant,
             at->boots);
-        lifecycle_fetch_proof(sim, event->node);
-    } else if ((thing = find_item(sim, event->node, item)) == NULL) {
-        snprintf(text, size, "unknown: the simulated node has too many things");
-    } else if (edit_model_hides(thing, version)) {
+        lifecycle_shorten_shutdown(sim, event->node);
+    } else if ((resource = find_status_resource(sim, event->node, item)) == NULL) {
+        snprintf(text, size, "unknown: the simulated node has too many resources");
+    } else if (edit_model_is_other_version(resource, version)) {
         snprintf(text, size, "stopped: inactive");
     } else {
-        format_thing(sim, thing, text, size);
-        seen = thing->outside ? NULL : thing; /* only a port shows that */
+        format_resource_status(sim, resource, text, size);
+        /* Only a port check reveals a service that runs outside its systemd unit. */
+        seen = resource->outside ? NULL : resource;
     }
-    if (seen != NULL && seen->hand == SIM_HAND_UNSEEN) {
-        event->more->reported[(seen - at->thing) / 8] |= (uint8_t)(1u << (seen - at->thing) % 8);
+    if (seen != NULL && seen->manual == SIM_MANUAL_UNSEEN) {
+        event->payload->reported[(seen - at->resource) / 8] |=
+            (uint8_t)(1u << (seen - at->resource) % 8);
     }
 }
 
-void status_answer(struct sim *sim, struct event *event)
+void status_build_output(struct sim *sim, struct event *event)
 {
-    const char *items = event->more->text;
+    const char *items = event->payload->text;
     size_t size = LINE_MAX_BYTES, used = 0;
     char *out;
 
     for (const char *comma = items; (comma = strchr(comma, ',')) != NULL; comma++) {
         size += LINE_MAX_BYTES;
     }
-    out = event->more->out = memory_zeroed(1, size);
+    out = event->payload->out = memory_calloc(1, size);
     for (int number = 1; *items != '\0'; number++) {
         size_t len = strcspn(items, ",");
         char item[SIM_NAME_MAX], line[LINE_MAX_BYTES - 16];
 
         snprintf(item, sizeof item, "%.*s", (int)len, items);
-        format_item(sim, event, item, line, sizeof line);
+        format_status_output_line(sim, event, item, line, sizeof line);
         used += (size_t)snprintf(out + used, size - used, "%d %s\n", number, line);
         items += len + (items[len] == ',');
     }

@@ -1,5 +1,5 @@
-/* The lease store: keys, values, leases and a watch, as engine/lease/kv.h describes them. What the
- * keys mean it does not know. */
+/* The simulated etcd: keys, values, leases and a watch, as engine/lease/kv.h describes them. It
+ * does not interpret the keys. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -8,8 +8,8 @@
 
 /* ---- Keys ------------------------------------------------------------------------------------ */
 
-/* Where `key` is, or would be. */
-static int place_of_key(const struct store_content *content, const char *key)
+/* Returns the index of `key` in the sorted pairs, or the index at which it would be inserted. */
+static int find_key_index(const struct store_content *content, const char *key)
 {
     int low = 0, high = content->n_pairs;
 
@@ -25,28 +25,28 @@ static int place_of_key(const struct store_content *content, const char *key)
     return low;
 }
 
-/* NULL: it is absent. */
-static struct kv_pair *pair_at(const struct store_content *content, const char *key)
+/* Returns the key-value pair with that key, or NULL if the key is absent or deleted. */
+static struct kv_pair *find_key_value_pair(const struct store_content *content, const char *key)
 {
-    int at = place_of_key(content, key);
+    int at = find_key_index(content, key);
     struct kv_pair *pair = at < content->n_pairs ? content->pair[at] : NULL;
 
     return pair != NULL && pair->value != NULL && strcmp(pair->key, key) == 0 ? pair : NULL;
 }
 
-/* A `value` of NULL deletes. */
+/* Sets a key, or deletes it if `value` is NULL. */
 static void set_key(
     struct store_content *content, const char *key, struct kv_value *value, int64_t lease,
     int64_t revision)
 {
     struct kv_pair *pair = kv_pair_new(key, value, revision, lease);
-    int at = place_of_key(content, key);
+    int at = find_key_index(content, key);
 
     if (value != NULL) {
         value->refs++;
     }
     if (at < content->n_pairs && strcmp(content->pair[at]->key, key) == 0) {
-        kv_pair_drop(content->pair[at]);
+        kv_pair_unref(content->pair[at]);
     } else {
         size_t size = sizeof(struct kv_pair *);
 
@@ -58,23 +58,23 @@ static void set_key(
     content->revision = revision;
 }
 
-static void content_empty(struct store_content *content)
+static void clear_store_content(struct store_content *content)
 {
     for (int i = 0; i < content->n_pairs; i++) {
-        kv_pair_drop(content->pair[i]);
+        kv_pair_unref(content->pair[i]);
     }
     memory_free(content->pair);
     memory_free(content->lease);
     *content = (struct store_content){0};
 }
 
-/* The leases of the copy have no timers. */
-static void content_copy(struct store_content *to, const struct store_content *from)
+/* Copies the simulated etcd's keys and leases. The copied leases have no expiry timers. */
+static void copy_store_content(struct store_content *to, const struct store_content *from)
 {
-    content_empty(to);
+    clear_store_content(to);
     *to = *from;
-    to->pair = memory_zeroed((size_t)from->n_pairs + 1, sizeof(struct kv_pair *));
-    to->lease = memory_zeroed((size_t)from->n_leases + 1, sizeof from->lease[0]);
+    to->pair = memory_calloc((size_t)from->n_pairs + 1, sizeof(struct kv_pair *));
+    to->lease = memory_calloc((size_t)from->n_leases + 1, sizeof from->lease[0]);
     for (int i = 0; i < from->n_pairs; i++) {
         to->pair[i] = from->pair[i];
         to->pair[i]->refs++;
@@ -87,7 +87,7 @@ static void content_copy(struct store_content *to, const struct store_content *f
 
 /* ---- Leases ---------------------------------------------------------------------------------- */
 
-struct store_lease *sim_store_lease(const struct store_content *content, int64_t id)
+struct store_lease *sim_store_find_lease(const struct store_content *content, int64_t id)
 {
     for (int i = 0; i < content->n_leases; i++) {
         if (content->lease[i].id == id) {
@@ -97,8 +97,8 @@ struct store_lease *sim_store_lease(const struct store_content *content, int64_t
     return NULL;
 }
 
-/* While the store is lost no lease runs out. Events may move. */
-static void lease_lasts(struct sim *sim, struct store_lease *lease, int64_t until_ms)
+/* Sets a lease's expiry time; none expires while etcd is down. Invalidates event pointers. */
+static void set_lease_expiry(struct sim *sim, struct store_lease *lease, int64_t until_ms)
 {
     struct event *event;
 
@@ -107,31 +107,32 @@ static void lease_lasts(struct sim *sim, struct store_lease *lease, int64_t unti
     if (sim->store->lost) {
         return;
     }
-    event = queue_new(sim);
+    event = queue_new_event(sim);
     event->kind = EVENT_EXPIRE;
-    event->phase = PHASE_ANSWERS;
+    event->phase = PHASE_RESPOND;
     event->value = lease->id;
     event->deadline_ms = until_ms;
     lease->timer = event->number;
-    queue_put(sim, event, until_ms);
+    queue_insert(sim, event, until_ms);
 }
 
-static void lease_grant(struct sim *sim, const struct kv_call *call, int instance)
+static void grant_lease(struct sim *sim, const struct kv_call *call, int instance)
 {
     struct store_content *now = &sim->store->now;
     struct store_lease *lease;
 
     now->lease = memory_resize(now->lease, (size_t)(now->n_leases + 1) * sizeof *lease);
     lease = &now->lease[now->n_leases++];
-    *lease = (struct store_lease){.id = call->lease,
-                                  .ttl_ms = (call->ttl_ms + 999) / 1000 * 1000,
-                                  .instance = instance,
-                                  .machine = sim_machine(sim, sim->instance[instance].place)};
-    lease_lasts(sim, lease, sim->now_ms + lease->ttl_ms);
+    *lease =
+        (struct store_lease){.id = call->lease,
+                             .ttl_ms = (call->ttl_ms + 999) / 1000 * 1000,
+                             .instance = instance,
+                             .machine = sim_machine_boot_id(sim, sim->instance[instance].place)};
+    set_lease_expiry(sim, lease, sim->now_ms + lease->ttl_ms);
 }
 
-/* What is bound to it goes with it, at one revision. */
-static void lease_remove(struct sim *sim, struct store_lease *lease)
+/* Removes a lease, and deletes all keys attached to it in one revision. */
+static void remove_lease(struct sim *sim, struct store_lease *lease)
 {
     struct store_content *now = &sim->store->now;
     int64_t revision = now->revision + 1;
@@ -147,9 +148,10 @@ static void lease_remove(struct sim *sim, struct store_lease *lease)
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
-static bool condition_holds(const struct store_content *now, const struct kv_step *step)
+static bool is_transaction_condition_true(
+    const struct store_content *now, const struct kv_step *step)
 {
-    const struct kv_pair *pair = pair_at(now, step->key);
+    const struct kv_pair *pair = find_key_value_pair(now, step->key);
 
     switch (step->op) {
     case KV_IF_ABSENT:
@@ -169,20 +171,20 @@ static bool condition_holds(const struct store_content *now, const struct kv_ste
 static void read_keys(
     const struct store_content *now, const struct kv_step *step, struct kv_answer *answer)
 {
-    for (int i = place_of_key(now, step->key); i < now->n_pairs; i++) {
-        const char *rest = kv_below(now->pair[i]->key, step->key);
+    for (int i = find_key_index(now, step->key); i < now->n_pairs; i++) {
+        const char *rest = kv_strip_prefix(now->pair[i]->key, step->key);
 
         if (rest == NULL || (step->op == KV_GET && rest[0] != '\0')) {
             return;
         }
         if (now->pair[i]->value != NULL) {
             now->pair[i]->refs++;
-            kv_answer_add(answer, now->pair[i]);
+            kv_answer_append_pair(answer, now->pair[i]);
         }
     }
 }
 
-static void take_step(
+static void apply_transaction_step(
     struct store_content *now, const struct kv_step *step, int64_t revision,
     struct kv_answer *answer)
 {
@@ -192,14 +194,15 @@ static void take_step(
         set_key(now, step->key, step->value, step->number, revision);
     } else if (step->op >= KV_GET) {
         read_keys(now, step, answer);
-    } else if ((pair = pair_at(now, step->key)) != NULL) {
+    } else if ((pair = find_key_value_pair(now, step->key)) != NULL) {
         bool rebinds = step->op == KV_REBIND;
 
         set_key(now, step->key, rebinds ? pair->value : NULL, rebinds ? step->number : 0, revision);
     }
 }
 
-static void transact(struct sim_store *store, const struct kv_call *call, struct kv_answer *answer)
+static void run_transaction(
+    struct sim_store *store, const struct kv_call *call, struct kv_answer *answer)
 {
     const struct kv_step *end = call->step + call->n_steps, *step;
     int64_t revision = store->now.revision + 1;
@@ -207,54 +210,55 @@ static void transact(struct sim_store *store, const struct kv_call *call, struct
 
     for (step = call->step; step < end; step++) {
         if (step->op < KV_PUT) {
-            holds = holds && condition_holds(&store->now, step);
+            holds = holds && is_transaction_condition_true(&store->now, step);
         } else if (step->op <= KV_REBIND) {
             no_lease =
-                no_lease || (step->number != 0 && !sim_store_lease(&store->now, step->number));
-            grants = grants || kv_as(step->value, KV_BATON) != NULL;
+                no_lease || (step->number != 0 && !sim_store_find_lease(&store->now, step->number));
+            grants = grants || kv_value_get_if_kind(step->value, KV_OWNER) != NULL;
         }
     }
     answer->no_lease = holds && no_lease;
     answer->done = holds && !no_lease;
     if (answer->done && grants) {
-        content_copy(&store->backup, &store->now);
+        copy_store_content(&store->backup, &store->now);
     }
     for (step = call->step; step < end && !answer->no_lease; step++) {
         if (step->op >= KV_PUT && (step->op != KV_ELSE_GET_ALL) == holds) {
-            take_step(&store->now, step, revision, answer);
+            apply_transaction_step(&store->now, step, revision, answer);
         }
     }
 }
 
-/* Events may move. */
-static void answer_call(
+/* Executes a request on the simulated etcd and fills in `answer`. Invalidates event pointers. */
+static void execute_etcd_request(
     struct sim *sim, const struct kv_call *call, int instance, struct kv_answer *answer)
 {
     struct sim_store *store = sim->store;
-    struct store_lease *lease = sim_store_lease(&store->now, call->lease);
+    struct store_lease *lease = sim_store_find_lease(&store->now, call->lease);
 
     if (call->kind == KV_READ) {
         read_keys(&store->now, &call->step[0], answer);
     } else if (call->kind == KV_TRANSACTION) {
-        transact(store, call, answer);
+        run_transaction(store, call, answer);
     } else if (call->kind == KV_GRANT && lease == NULL) {
-        lease_grant(sim, call, instance);
+        grant_lease(sim, call, instance);
     } else if (call->kind == KV_KEEP_ALIVE && lease != NULL) {
-        lease_lasts(sim, lease, sim->now_ms + lease->ttl_ms);
+        set_lease_expiry(sim, lease, sim->now_ms + lease->ttl_ms);
         answer->ttl_s = lease->ttl_ms / 1000;
     } else if (call->kind == KV_REVOKE && lease != NULL) {
-        lease_remove(sim, lease);
+        remove_lease(sim, lease);
     }
     answer->revision = store->now.revision;
     answer->term = store->term;
 }
 
-/* ---- There and back -------------------------------------------------------------------------- */
+/* ---- Network transport ---- */
 
-static bool has_news(const struct store_content *now, const struct kv_step *watched)
+static bool have_watched_keys_changed(
+    const struct store_content *now, const struct kv_step *watched)
 {
-    for (int i = place_of_key(now, watched->key);
-         i < now->n_pairs && kv_below(now->pair[i]->key, watched->key) != NULL; i++) {
+    for (int i = find_key_index(now, watched->key);
+         i < now->n_pairs && kv_strip_prefix(now->pair[i]->key, watched->key) != NULL; i++) {
         if (now->pair[i]->revision > watched->number) {
             return true;
         }
@@ -262,59 +266,60 @@ static bool has_news(const struct store_content *now, const struct kv_step *watc
     return false;
 }
 
-/* A call that is not answered is sent again as soon as that can work, until its time is up. */
-static void call_waits(struct sim *sim, struct event *event)
+/* Queues an unanswered etcd request, which is resent as soon as possible, until its deadline. */
+static void defer_etcd_request(struct sim *sim, struct event *event)
 {
     event->effect = false;
     if (event->u.done == NULL) {
-        queue_free(sim, event);
+        queue_free_event(sim, event);
         return;
     }
-    event->phase = PHASE_WAITS;
-    queue_put(sim, event, event->deadline_ms > sim->now_ms ? event->deadline_ms : sim->now_ms);
+    event->phase = PHASE_WAIT;
+    queue_insert(sim, event, event->deadline_ms > sim->now_ms ? event->deadline_ms : sim->now_ms);
 }
 
-/* Send one that waits, or answer a watch, if that can be done now. Events may move. */
-static void call_goes_on(struct sim *sim, struct event *event)
+/* Sends a queued etcd request, or answers a watch, if possible now. Invalidates event pointers. */
+static void dispatch_queued_etcd_request(struct sim *sim, struct event *event)
 {
-    const struct kv_call *call = event->more->call;
-    int64_t way_ms = call->kind == KV_WATCH ? 0 : sim->probe_ms;
+    const struct kv_call *call = event->payload->call;
+    int64_t transit_ms = call->kind == KV_WATCH ? 0 : sim->probe_ms;
 
-    if (sim_store_is_cut_off(sim, event->from)) {
+    if (sim_store_is_cut_off_from_quorum(sim, event->from)) {
         return;
     }
     if (call->kind != KV_WATCH) {
-        if (!sim_instance_waits(sim_instance_of(sim, event)) &&
-            model_passes(sim, event->from, SIM_STORE, &way_ms)) {
-            event->effect = kv_writes(call);
-            queue_take(sim, event);
-            sim_response_set_out(sim, event, sim->now_ms + way_ms);
+        if (!sim_daemon_is_suspended(sim_daemon_for_event(sim, event)) &&
+            model_send_with_retransmission(sim, event->from, SIM_STORE, &transit_ms)) {
+            event->effect = kv_call_is_write(call);
+            queue_unschedule(sim, event);
+            sim_response_schedule_execution(sim, event, sim->now_ms + transit_ms);
         }
     } else if (
-        has_news(&sim->store->now, &call->step[0]) && model_open(sim, event->from, SIM_STORE) &&
-        model_passes(sim, SIM_STORE, event->from, &way_ms) &&
-        sim->now_ms + way_ms <= event->deadline_ms) {
+        have_watched_keys_changed(&sim->store->now, &call->step[0]) &&
+        model_is_link_up(sim, event->from, SIM_STORE) &&
+        model_send_with_retransmission(sim, SIM_STORE, event->from, &transit_ms) &&
+        sim->now_ms + transit_ms <= event->deadline_ms) {
         event->end = END_ANSWERED;
-        event->phase = PHASE_ANSWERS;
-        queue_take(sim, event);
-        queue_put(sim, event, sim->now_ms + way_ms);
+        event->phase = PHASE_RESPOND;
+        queue_unschedule(sim, event);
+        queue_insert(sim, event, sim->now_ms + transit_ms);
     }
 }
 
-void sim_store_wake(struct sim *sim)
+void sim_store_retry_etcd_requests(struct sim *sim)
 {
     for (int i = 0; !sim->store->lost && i < sim->queue->n_events; i++) {
         struct event *event = &sim->queue->event[i];
 
-        if (event->phase == PHASE_WAITS && event->kind == EVENT_STORE &&
-            model_open(sim, event->from, SIM_STORE)) {
-            call_goes_on(sim, event);
+        if (event->phase == PHASE_WAIT && event->kind == EVENT_STORE &&
+            model_is_link_up(sim, event->from, SIM_STORE)) {
+            dispatch_queued_etcd_request(sim, event);
         }
     }
 }
 
-/* Only for who looks on: see sim_owner. */
-static void store_changed(struct sim *sim)
+/* Updates the cached active node and epoch, and wakes the waiting etcd requests. */
+static void refresh_owner_and_retry_requests(struct sim *sim)
 {
     struct sim_store *store = sim->store;
 
@@ -322,106 +327,95 @@ static void store_changed(struct sim *sim)
     store->epoch = 0;
     for (int i = 0; i < store->now.n_pairs; i++) {
         const struct kv_pair *pair = store->now.pair[i];
-        const struct kv_baton *baton = kv_as(pair->value, KV_BATON);
-        const char *text = kv_as(pair->value, KV_TEXT), *name = strchr(pair->key, '/');
+        const struct kv_owner *ownership = kv_value_get_if_kind(pair->value, KV_OWNER);
+        const char *text = kv_value_get_if_kind(pair->value, KV_TEXT),
+                   *name = strchr(pair->key, '/');
 
-        if (baton != NULL) {
-            store->owner = names_find(NODES_OF(sim), baton->owner);
+        if (ownership != NULL) {
+            store->owner = names_find(NODES_OF(sim), ownership->owner);
         } else if (text != NULL && name != NULL && strcmp(name, "/epoch") == 0) {
             store->epoch = strtoll(text, NULL, 10);
         }
     }
-    sim_store_wake(sim);
+    sim_store_retry_etcd_requests(sim);
 }
 
-void sim_store_start(struct sim *sim, struct event *event, const struct world_request *request)
+void sim_store_start_etcd_request(
+    struct sim *sim, struct event *event, const struct world_request *request)
 {
     event->kind = EVENT_STORE;
     event->op = (uint8_t)request->u.store.call->kind;
-    event->from = (int8_t)sim_instance_place(sim_instance_of(sim, event));
     event->to = SIM_STORE;
-    queue_more(event, "")->call = request->u.store.call;
-    event->more->call->refs++;
-    call_waits(sim, event);
+    queue_alloc_payload(event, "")->call = request->u.store.call;
+    event->payload->call->refs++;
+    defer_etcd_request(sim, event);
     if (!sim->store->lost) {
-        call_goes_on(sim, event);
+        dispatch_queued_etcd_request(sim, event);
     }
 }
 
-void sim_store_work(struct sim *sim, struct event *event)
+void sim_store_execute_etcd_request(struct sim *sim, struct event *event)
 {
     int64_t revision = sim->store->now.revision;
     uint64_t number = event->number;
 
     if (sim->store->lost) {
-        call_waits(sim, event);
+        defer_etcd_request(sim, event);
         return;
     }
     event->effect = false;
     event->end = END_ANSWERED;
-    answer_call(sim, event->more->call, event->instance, &event->more->answer);
+    execute_etcd_request(sim, event->payload->call, event->instance, &event->payload->answer);
     if (sim->store->now.revision != revision) {
-        store_changed(sim);
+        refresh_owner_and_retry_requests(sim);
     }
-    event = queue_find(sim, number);
-    if (model_open(sim, event->from, SIM_STORE)) {
-        sim_response_back(sim, event);
+    event = queue_find_event(sim, number);
+    if (model_is_link_up(sim, event->from, SIM_STORE)) {
+        sim_response_send(sim, event);
     } else {
-        kv_answer_fini(&event->more->answer);
-        call_waits(sim, event);
+        kv_answer_fini(&event->payload->answer);
+        defer_etcd_request(sim, event);
     }
 }
 
-void sim_store_expire(struct sim *sim, struct event *event)
+void sim_store_expire_lease(struct sim *sim, struct event *event)
 {
-    lease_remove(sim, sim_store_lease(&sim->store->now, event->value));
-    store_changed(sim);
+    remove_lease(sim, sim_store_find_lease(&sim->store->now, event->value));
+    refresh_owner_and_retry_requests(sim);
 }
 
-/* ---- Life and faults ------------------------------------------------------------------------- */
+/* ---- Destruction, membership and faults ---- */
 
-void sim_store_open(struct sim *sim)
+void sim_store_free(struct sim *sim)
 {
-    sim->store = memory_zeroed(1, sizeof *sim->store);
-    sim->store->now.revision = sim->store->term = 1;
-    sim->store->owner = GROUP_NOBODY;
-}
-
-void sim_store_close(struct sim *sim)
-{
-    content_empty(&sim->store->now);
-    content_empty(&sim->store->backup);
+    clear_store_content(&sim->store->now);
+    clear_store_content(&sim->store->backup);
     memory_free(sim->store);
 }
 
-void sim_place_store(struct sim *sim, int total, const int on_node[SIM_NODES_MAX])
+void sim_set_etcd_members(struct sim *sim, int total, const int on_node[SIM_NODES_MAX])
 {
     sim->store->n_members = total;
     memcpy(sim->store->on_node, on_node, sizeof sim->store->on_node);
 }
 
-/* Does a majority of the members run, and does `place` reach it? SIM_STORE reaches all. */
-static bool has_majority(const struct sim *sim, int place)
+/* The host SIM_STORE reaches all running members. */
+bool sim_store_is_cut_off_from_quorum(const struct sim *sim, int place)
 {
     const struct sim_store *store = sim->store;
     int missing = 0;
 
     for (int i = 0; store->n_members > 0 && i < sim->n_nodes; i++) {
-        if (model_is_silent(sim, SIM_NODE + i) ||
-            (place != SIM_STORE && !model_open(sim, place, SIM_NODE + i))) {
+        if (model_is_host_unresponsive(sim, SIM_NODE + i) ||
+            (place != SIM_STORE && !model_is_link_up(sim, place, SIM_NODE + i))) {
             missing += store->on_node[i];
         }
     }
-    return missing == 0 || 2 * missing < store->n_members;
+    return missing != 0 && 2 * missing >= store->n_members;
 }
 
-bool sim_store_is_cut_off(const struct sim *sim, int place)
-{
-    return !has_majority(sim, place);
-}
-
-/* A new leader gives each lease its whole time again, unless `time_went_on`. */
-static void begin_term(struct sim *sim, bool time_went_on)
+/* Starts a new Raft term. Each lease gets its full TTL again, unless `keep_expiry` is set. */
+static void begin_raft_term(struct sim *sim, bool keep_expiry)
 {
     struct sim_store *store = sim->store;
 
@@ -430,46 +424,46 @@ static void begin_term(struct sim *sim, bool time_went_on)
         struct store_lease *lease = &store->now.lease[i];
         int64_t left_ms = lease->until_ms > sim->now_ms ? lease->until_ms - sim->now_ms : 0;
 
-        lease_lasts(sim, lease, sim->now_ms + (time_went_on ? left_ms : lease->ttl_ms));
+        set_lease_expiry(sim, lease, sim->now_ms + (keep_expiry ? left_ms : lease->ttl_ms));
     }
-    store_changed(sim);
+    refresh_owner_and_retry_requests(sim);
 }
 
-static void update_lost(struct sim *sim, bool late)
+static void update_store_availability(struct sim *sim, bool late)
 {
     struct sim_store *store = sim->store;
-    bool lost = store->struck || !has_majority(sim, SIM_STORE);
+    bool lost = store->forced_lost || sim_store_is_cut_off_from_quorum(sim, SIM_STORE);
 
     if (lost != store->lost) {
         store->lost = lost;
-        begin_term(sim, lost || late);
+        begin_raft_term(sim, lost || late);
     }
 }
 
-void sim_store_follow_nodes(struct sim *sim)
+void sim_store_update_quorum(struct sim *sim)
 {
-    update_lost(sim, false);
+    update_store_availability(sim, false);
 }
 
-void sim_store_strike(struct sim *sim, enum sim_fault_kind kind)
+void sim_store_apply_fault(struct sim *sim, enum sim_fault_kind kind)
 {
     struct sim_store *store = sim->store;
 
     if (kind != SIM_ROLL_BACK_STORE) {
-        store->struck = kind == SIM_LOSE_STORE;
-        update_lost(sim, kind == SIM_RESTORE_STORE_LATE);
+        store->forced_lost = kind == SIM_LOSE_STORE;
+        update_store_availability(sim, kind == SIM_RESTORE_STORE_LATE);
         return;
     }
     for (int i = 0; i < store->now.n_leases; i++) {
         queue_stop_timer(sim, &store->now.lease[i].timer);
     }
-    content_copy(&store->now, &store->backup);
-    begin_term(sim, false);
+    copy_store_content(&store->now, &store->backup);
+    begin_raft_term(sim, false);
 }
 
 void sim_back_up_store(struct sim *sim)
 {
-    content_copy(&sim->store->backup, &sim->store->now);
+    copy_store_content(&sim->store->backup, &sim->store->now);
 }
 
 int64_t sim_store_revision(const struct sim *sim)
@@ -477,12 +471,12 @@ int64_t sim_store_revision(const struct sim *sim)
     return sim->store->now.revision;
 }
 
-bool sim_store_is_lost(const struct sim *sim)
+bool sim_store_is_unavailable(const struct sim *sim)
 {
     return sim->store->lost;
 }
 
-int sim_owner(const struct sim *sim, int64_t *epoch)
+int sim_store_get_group_owner(const struct sim *sim, int64_t *epoch)
 {
     if (epoch != NULL) {
         *epoch = sim->store->epoch;

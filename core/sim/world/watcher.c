@@ -1,8 +1,8 @@
 /* Self-fencing: the model of lua/scripts/watcher. A watcher that reaches the share renews its lease
- * at every moment, which is the worst case for a controller that waits for the lease's end.
+ * continuously, which is the worst case for a controller that waits for the lease to expire.
  *
- * On Windows it is lua/scripts/windows_watcher: it kills instead of resetting, and has no watchdog.
- */
+ * The Windows watcher (lua/scripts/windows_watcher) kills the resources instead of resetting the
+ * node, and has no watchdog. */
 #include "base/memory.h"
 #include "internal.h"
 
@@ -12,7 +12,7 @@
 
 #define STAMP_BASE 1000000000000000LL
 #define OUTPUT_MAX 96
-#define RETRY_MS   200 /* between two attempts of the orderly stop */
+#define RETRY_MS   200 /* interval at which self-fencing retries a clean stop of the resources */
 
 static bool is_on_windows(const struct sim *sim, int node)
 {
@@ -32,92 +32,91 @@ static int64_t lease_end_ms(const struct sim *sim, int node)
                : since_ms + (int64_t)((double)w->lease_ms / (1 + sim->node[node].drift_ppm / 1e6));
 }
 
-bool watcher_is_overdue(const struct sim *sim, int node)
+bool self_fencing_expired_while_hung(const struct sim *sim, int node)
 {
     return sim->node[node].hung && lease_end_ms(sim, node) <= sim->now_ms;
 }
 
-void watcher_end(struct sim_watcher *w)
+void self_fencing_disarm(struct sim_watcher *w)
 {
     w->grant = w->hung_ms = w->stop_ms = 0;
     w->renews = w->kills = false;
 }
 
-void watcher_hang(struct sim *sim, int node)
+void self_fencing_hang_watcher(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
 
     if (w->grant != 0 && is_on_windows(sim, node)) {
-        watcher_end(w);
+        self_fencing_disarm(w);
         w->died_unseen = true;
     } else if (w->grant != 0 && w->hung_ms == 0) {
         w->hung_ms = sim->now_ms;
     }
 }
 
-static bool is_heard(const struct sim *sim, int node)
+static bool can_reach_controller(const struct sim *sim, int node)
 {
-    const struct sim_link *back = &sim->link[SIM_NODE + node][sim->monitor];
+    const struct sim_link *back = &sim->link[SIM_NODE + node][sim->controller_place];
 
     return !back->cut && back->loss == 0 && back->delay_ms == 0;
 }
 
-void watcher_report_none(struct sim *sim, int node)
+void self_fencing_mark_seen_disarmed(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
 
     w->was_seen = false;
-    w->died_unseen = w->died_unseen && !is_heard(sim, node);
+    w->died_unseen = w->died_unseen && !can_reach_controller(sim, node);
 }
 
-static void stop_things(struct sim *sim, int node, bool kill)
+static void stop_movable_resources(struct sim *sim, int node, bool kill)
 {
     struct sim_node *at = &sim->node[node];
 
     at->watcher.barred_ms = at->watcher.stopping ? at->watcher.barred_ms : sim->now_ms;
     at->watcher.stopping = true;
     at->watcher.stop_ms = sim->now_ms + RETRY_MS;
-    for (int i = 0; i < at->n_things; i++) {
-        if (model_moves(sim, at->thing[i].name)) {
-            lifecycle_stop(sim, node, &at->thing[i], kill);
+    for (int i = 0; i < at->n_resources; i++) {
+        if (model_is_resource_movable(sim, at->resource[i].name)) {
+            lifecycle_stop_resource(sim, node, &at->resource[i], kill);
         }
     }
 }
 
-void watcher_expire(struct sim *sim, int node)
+void self_fencing_on_lease_expiry(struct sim *sim, int node)
 {
     struct sim_trace trace = {
         .kind = SIM_TRACE_SELF_FENCED, .node = node, .up = sim->node[node].hung};
 
     if (is_on_windows(sim, node)) {
         sim->node[node].watcher.kills = true;
-        stop_things(sim, node, true);
+        stop_movable_resources(sim, node, true);
     } else {
         model_power_off(sim, node);
         sim->node[node].reboots = true;
         sim->node[node].off_ms = sim->now_ms;
     }
-    if (sim->on_trace != NULL) {
-        sim->on_trace(sim->on_trace_arg, &trace);
-    }
+    sim_emit_trace(sim, &trace);
 }
 
-int64_t watcher_update(struct sim *sim, int node)
+int64_t self_fencing_update_state(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
     bool works = w->grant != 0 && w->hung_ms == 0 && !sim->node[node].hung;
-    bool asks_share = works && !w->stopping && model_share_ok(sim, node);
+    bool uses_share = works && !w->stopping && model_is_file_share_usable(sim, node);
 
     w->share_ms = w->renews ? sim->now_ms : w->share_ms;
-    w->renews = asks_share && w->grant > w->attempt;
+    w->renews = uses_share && w->grant > w->attempt;
     if (w->renews) {
         w->share_ms = sim->now_ms;
         w->last_created = w->grant;
     }
-    if (!works || (!w->stopping && (w->renews || !asks_share || w->grant < w->drilled))) {
+    if (!works || (!w->stopping && (w->renews || !uses_share || w->grant < w->drilled))) {
         w->stop_ms = 0;
     } else if (w->stop_ms == 0) {
-        w->stop_ms = sim->now_ms + w->lease_ms / 5; /* Its next renewal finds the tombstone. */
+        /* At its next renewal, the self-fencing watcher finds that its lease is revoked. */
+        w->stop_ms = sim->now_ms + w->lease_ms / 5;
     }
     if (sim->node[node].hung) {
         return GROUP_NEVER_MS;
@@ -126,25 +125,26 @@ int64_t watcher_update(struct sim *sim, int node)
                                                                    : lease_end_ms(sim, node);
 }
 
-bool watcher_may_disarm(const struct sim *sim, int node)
+bool self_fencing_may_disarm(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
 
-    for (int i = 0; i < at->n_things; i++) {
-        if (model_moves(sim, at->thing[i].name) && !sim_is_stopped(&at->thing[i])) {
+    for (int i = 0; i < at->n_resources; i++) {
+        if (model_is_resource_movable(sim, at->resource[i].name) &&
+            !sim_is_resource_stopped(&at->resource[i])) {
             return false;
         }
     }
     return is_on_windows(sim, node) ||
-           (!sim->node[node].share_cut && model_open(sim, SIM_NODE + node, SIM_SHARE));
+           (!sim->node[node].share_cut && model_is_link_up(sim, SIM_NODE + node, SIM_SHARE));
 }
 
-void watcher_run(struct sim *sim, int node)
+void self_fencing_handle_timer(struct sim *sim, int node)
 {
     struct sim_watcher *w = &sim->node[node].watcher;
 
     if (lease_end_ms(sim, node) <= sim->now_ms) {
-        watcher_expire(sim, node);
+        self_fencing_on_lease_expiry(sim, node);
     }
     if (w->stop_ms == 0 || w->stop_ms > sim->now_ms) {
         return;
@@ -152,9 +152,10 @@ void watcher_run(struct sim *sim, int node)
     if (!w->stopping) {
         w->kill_ms = (sim->now_ms + lease_end_ms(sim, node)) / 2;
     }
-    stop_things(sim, node, w->kills || sim->now_ms >= w->kill_ms);
-    if (watcher_may_disarm(sim, node) && (is_on_windows(sim, node) || lifecycle_sync(sim, node))) {
-        watcher_end(w);
+    stop_movable_resources(sim, node, w->kills || sim->now_ms >= w->kill_ms);
+    if (self_fencing_may_disarm(sim, node) &&
+        (is_on_windows(sim, node) || lifecycle_flush_cached_writes(sim, node))) {
+        self_fencing_disarm(w);
     } else if (!is_on_windows(sim, node) && w->grant > w->attempt && sim->now_ms >= w->kill_ms) {
         w->stopping = false;
     }
@@ -162,14 +163,15 @@ void watcher_run(struct sim *sim, int node)
 
 /* ---- Requests ---- */
 
-struct watcher_request { /* "VERB NODE LEASE WATCHDOG NUMBER [REST]": see lua/fences/watcher.lua */
+/* a parsed self-fencing command; see lua/fences/watcher.lua */
+struct watcher_request {
     const char *verb;
     int node;
     int64_t lease_ms, watchdog_ms, number;
     char *rest;
 };
 
-static bool parse_watcher_request(
+static bool parse_self_fencing_request(
     const struct sim *sim, char *text, struct watcher_request *request)
 {
     char name[GROUP_NAME_MAX], *at = text != NULL ? strchr(text, ' ') : NULL;
@@ -186,12 +188,12 @@ static bool parse_watcher_request(
     return request->node != GROUP_NOBODY;
 }
 
-static bool has_verb(const struct watcher_request *request, const char *verb)
+static bool request_verb_starts_with(const struct watcher_request *request, const char *verb)
 {
     return strncmp(request->verb, verb, strlen(verb)) == 0;
 }
 
-static bool lists_grant(const struct watcher_request *request, int64_t grant)
+static bool request_lists_lease_number(const struct watcher_request *request, int64_t grant)
 {
     char text[24];
 
@@ -199,55 +201,56 @@ static bool lists_grant(const struct watcher_request *request, int64_t grant)
     return grant != 0 && strstr(request->rest, text) != NULL;
 }
 
-static void fail_watcher_request(struct event *event, int16_t code)
+static void fail_self_fencing_request(struct event *event, int16_t code)
 {
     event->end = END_FAILS;
     event->code = code;
 }
 
-/* The weaker form does not cover a watcher that has died, or a process that survives its kill, on a
- * node that can't report that. */
-static bool is_uncovered(const struct sim *sim, int node)
+/* True for the cases that Windows self-fencing can't cover: a dead watcher, or a process that
+ * survives its kill, on a node that can't report that. */
+static bool has_windows_self_fencing_failed(const struct sim *sim, int node)
 {
     const struct sim_node *at = &sim->node[node];
-    bool reports = is_heard(sim, node) && !at->hung && !at->locked &&
-                   model_open(sim, sim->monitor, SIM_NODE + node);
+    bool reports = can_reach_controller(sim, node) && !at->hung && !at->locked &&
+                   model_is_link_up(sim, sim->controller_place, SIM_NODE + node);
 
-    return is_on_windows(sim, node) && at->on && !watcher_may_disarm(sim, node) &&
+    return is_on_windows(sim, node) && at->on && !self_fencing_may_disarm(sim, node) &&
            (at->watcher.died_unseen || (at->watcher.kills && !reports));
 }
 
-static void serve_standby(
+static void revoke_or_confirm_remote_lease(
     struct sim *sim, struct event *event, const struct watcher_request *request)
 {
     struct sim_watcher *w = &sim->node[request->node].watcher;
 
-    if (!model_open(sim, SIM_NODE + event->node, SIM_SHARE)) {
-        event->end = END_LATE;
+    if (!model_is_link_up(sim, SIM_NODE + event->node, SIM_SHARE)) {
+        event->end = END_TIMEOUT;
     } else if (
-        !model_share_ok(sim, event->node) || sim->fence == SIM_FENCE_FAILS ||
-        !lists_grant(request, w->last_created)) {
-        fail_watcher_request(event, 1);
-    } else if (!has_verb(request, "confirm")) {
-        w->drilled = has_verb(request, "drill") ? request->number : w->drilled;
+        !model_is_file_share_usable(sim, event->node) || sim->fence == SIM_FENCE_FAILS ||
+        !request_lists_lease_number(request, w->last_created)) {
+        fail_self_fencing_request(event, 1);
+    } else if (!request_verb_starts_with(request, "confirm")) {
+        w->drilled = request_verb_starts_with(request, "drill") ? request->number : w->drilled;
         w->attempt = request->number > w->attempt ? request->number : w->attempt;
         event->applied = true;
     } else if (w->attempt < request->number) {
-        fail_watcher_request(event, 3);
-    } else if (is_uncovered(sim, request->node)) {
+        fail_self_fencing_request(event, 3);
+    } else if (has_windows_self_fencing_failed(sim, request->node)) {
         sim->beyond_watcher = true;
     }
-    snprintf(event->more->out, OUTPUT_MAX, "done");
+    snprintf(event->payload->out, OUTPUT_MAX, "done");
 }
 
-static void arm_watcher(struct sim *sim, struct event *event, const struct watcher_request *request)
+static void arm_self_fencing_watcher(
+    struct sim *sim, struct event *event, const struct watcher_request *request)
 {
     struct sim_watcher *w = &sim->node[event->node].watcher;
 
     if (w->grant != 0) {
         w->grant = request->number > w->grant ? request->number : w->grant;
-    } else if (!model_share_ok(sim, event->node) || sim->node[event->node].shuts_down) {
-        fail_watcher_request(event, 1);
+    } else if (!model_is_file_share_usable(sim, event->node) || sim->node[event->node].shuts_down) {
+        fail_self_fencing_request(event, 1);
     } else {
         w->grant = w->last_created = request->number;
         w->lease_ms = request->lease_ms;
@@ -257,49 +260,50 @@ static void arm_watcher(struct sim *sim, struct event *event, const struct watch
     }
 }
 
-static void serve_watcher(
+static void handle_local_self_fencing_request(
     struct sim *sim, struct event *event, const struct watcher_request *request)
 {
     struct sim_watcher *w = &sim->node[event->node].watcher;
     int64_t stamp_ms = strtoll(request->rest, NULL, 10) - STAMP_BASE;
 
-    if (has_verb(request, "arm")) {
-        arm_watcher(sim, event, request);
-    } else if (has_verb(request, "disarm")) {
+    if (request_verb_starts_with(request, "arm")) {
+        arm_self_fencing_watcher(sim, event, request);
+    } else if (request_verb_starts_with(request, "disarm")) {
         w->stopping = w->stopping && w->grant != 0;
         if (!w->stopping && w->grant <= request->number) {
-            watcher_end(w);
+            self_fencing_disarm(w);
         }
     } else if (w->grant != 0 && w->grant <= request->number && stamp_ms >= w->echoed_ms) {
         w->echoed_ms = stamp_ms;
         w->was_seen = true;
     }
     if (w->grant == 0) {
-        watcher_report_none(sim, event->node);
-        snprintf(event->more->out, OUTPUT_MAX, "none");
+        self_fencing_mark_seen_disarmed(sim, event->node);
+        snprintf(event->payload->out, OUTPUT_MAX, "none");
     } else {
         snprintf(
-            event->more->out, OUTPUT_MAX, "%s %lld %lld %lld", w->stopping ? "stopping" : "armed",
-            (long long)w->grant, STAMP_BASE + sim->now_ms,
+            event->payload->out, OUTPUT_MAX, "%s %lld %lld %lld",
+            w->stopping ? "stopping" : "armed", (long long)w->grant, STAMP_BASE + sim->now_ms,
             w->renews ? 0 : (long long)(sim->now_ms - w->share_ms) / 1000);
     }
 }
 
-bool watcher_serve(struct sim *sim, struct event *event)
+bool self_fencing_handle_request(struct sim *sim, struct event *event)
 {
     struct watcher_request request;
 
-    if (strncmp(event->more->words, "watcher.", 8) != 0 || event->node == GROUP_NOBODY ||
-        !parse_watcher_request(sim, event->more->text, &request)) {
+    if (strncmp(event->payload->action, "watcher.", 8) != 0 || event->node == GROUP_NOBODY ||
+        !parse_self_fencing_request(sim, event->payload->text, &request)) {
         return false;
     }
-    event->more->out = memory_zeroed(1, OUTPUT_MAX);
-    (request.node == event->node ? serve_watcher : serve_standby)(sim, event, &request);
-    lifecycle_update(sim);
+    event->payload->out = memory_calloc(1, OUTPUT_MAX);
+    (request.node == event->node ? handle_local_self_fencing_request
+                                 : revoke_or_confirm_remote_lease)(sim, event, &request);
+    lifecycle_recompute_next_due(sim);
     return true;
 }
 
-uint64_t watcher_mix(uint64_t hash, const struct sim *sim, int node)
+uint64_t self_fencing_hash_state(uint64_t hash, const struct sim *sim, int node)
 {
     const struct sim_watcher *w = &sim->node[node].watcher;
     int64_t left_ms = lease_end_ms(sim, node) - sim->now_ms;

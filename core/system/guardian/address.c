@@ -1,4 +1,4 @@
-/* See rtnetlink(7): RTM_DELADDR and RTM_SETLINK, and sock_diag(7). */
+/* Removes IP addresses with rtnetlink(7), and resets their TCP connections with sock_diag(7). */
 #include "system/guardian/address.h"
 
 #include "system/guardian/protocol.h"
@@ -17,10 +17,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define ADDRESS_SAME_MAX  8    /* an address may be there with several prefixes */
-#define ADDRESS_ANSWER_MS 500  /* the kernel answers at once, or its network part hangs */
-#define ADDRESS_READS_MAX 4096 /* each has about 70 connections */
-/* The TCP states of a connection whose client may wait: ESTABLISHED, FIN_WAIT1 and CLOSE_WAIT. */
+#define ADDRESS_SAME_MAX  8    /* an interface may have one address with several prefix lengths */
+#define ADDRESS_ANSWER_MS 500  /* timeout in case the kernel's network stack hangs */
+#define ADDRESS_READS_MAX 4096 /* each read returns about 70 connections */
+/* TCP states in which a client may be waiting: ESTABLISHED, FIN_WAIT1 and CLOSE_WAIT. */
 #define ADDRESS_OPEN_STATES (1U << 1 | 1U << 4 | 1U << 8)
 
 struct socket_request {
@@ -38,11 +38,11 @@ struct delete_address {
 struct set_promote {
     struct nlmsghdr head;
     struct ifinfomsg link;
-    struct rtattr families, family, settings, setting; /* each contains the next */
+    struct rtattr families, family, settings, setting; /* nested attributes, outermost first */
     uint32_t value;
 };
 
-static int answer_of(int fd)
+static int read_netlink_ack(int fd)
 {
     struct {
         struct nlmsghdr head;
@@ -65,7 +65,7 @@ static int answer_of(int fd)
     return -answer.error.error;
 }
 
-void address_promote_secondaries(unsigned index)
+void address_enable_promote_secondaries(unsigned index)
 {
     struct set_promote message = {
         .head =
@@ -80,12 +80,12 @@ void address_promote_secondaries(unsigned index)
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
 
     if (fd >= 0) {
-        send(fd, &message, sizeof message, 0); /* The kernel handles it within the call. */
+        send(fd, &message, sizeof message, 0); /* The kernel handles the request synchronously. */
         close(fd);
     }
 }
 
-static bool has_local_address(
+static bool is_socket_bound_to_address(
     const struct inet_diag_msg *found, int family, const unsigned char *bytes)
 {
     static const unsigned char mapped[12] = {[10] = 0xff, [11] = 0xff};
@@ -99,7 +99,7 @@ static bool has_local_address(
 }
 
 /* Lists the sockets of `socket_family` on fds[0], and destroys those of the address on fds[1]. */
-static void reset_sockets(
+static void destroy_sockets_of_address(
     const int fds[2], int socket_family, int family, const unsigned char *bytes)
 {
     struct socket_request message = {
@@ -120,7 +120,7 @@ static void reset_sockets(
     message.head.nlmsg_type = SOCK_DESTROY;
     message.head.nlmsg_flags = NLM_F_REQUEST;
     for (int i = 0; i < ADDRESS_READS_MAX; i++) {
-        /* The kernel fills the buffer within the call, so there is nothing to wait for. */
+        /* The kernel fills the buffer synchronously, so no poll() is needed. */
         ssize_t n = recv(fds[0], buffer, sizeof buffer, 0);
         struct nlmsghdr head;
         struct inet_diag_msg found;
@@ -135,7 +135,7 @@ static void reset_sockets(
                 return;
             }
             memcpy(&found, buffer + at + NLMSG_HDRLEN, sizeof found);
-            if (has_local_address(&found, family, bytes)) {
+            if (is_socket_bound_to_address(&found, family, bytes)) {
                 message.request.id = found.id;
                 send(fds[1], &message, sizeof message, 0);
             }
@@ -151,10 +151,10 @@ void address_reset_connections(int family, const unsigned char *bytes)
         fds[i] = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
     }
     if (fds[0] >= 0 && fds[1] >= 0) {
-        /* An IPv6 socket takes IPv4 connections too. */
-        reset_sockets(fds, AF_INET6, family, bytes);
+        /* An IPv6 socket may also carry IPv4 connections. */
+        destroy_sockets_of_address(fds, AF_INET6, family, bytes);
         if (family == AF_INET) {
-            reset_sockets(fds, AF_INET, family, bytes);
+            destroy_sockets_of_address(fds, AF_INET, family, bytes);
         }
     }
     for (int i = 0; i < 2; i++) {
@@ -164,8 +164,10 @@ void address_reset_connections(int family, const unsigned char *bytes)
     }
 }
 
-/* Without a prefix length IPv4 addresses are found by themselves; IPv6 ones need theirs. */
-static int delete_one(int fd, unsigned index, int family, const unsigned char *bytes, int prefix)
+/* Sends one RTM_DELADDR, and returns 0 or an errno. The kernel matches an IPv4 address regardless
+ * of `prefix`, but an IPv6 address only with the right prefix length. */
+static int send_delete_address(
+    int fd, unsigned index, int family, const unsigned char *bytes, int prefix)
 {
     size_t len = family == AF_INET6 ? 16 : 4;
     struct delete_address message = {
@@ -182,10 +184,11 @@ static int delete_one(int fd, unsigned index, int family, const unsigned char *b
     if (send(fd, &message, message.head.nlmsg_len, MSG_DONTWAIT) < 0) {
         return errno;
     }
-    return answer_of(fd);
+    return read_netlink_ack(fd);
 }
 
-static int delete_all(int fd, unsigned index, const char *address, bool *removed)
+static int delete_address_with_any_prefix(
+    int fd, unsigned index, const char *address, bool *removed)
 {
     unsigned char bytes[16];
     int family, prefix, failed = 0;
@@ -194,15 +197,15 @@ static int delete_all(int fd, unsigned index, const char *address, bool *removed
         return EINVAL;
     }
     if (family == AF_INET6) { /* An interface has an IPv6 address at most once. */
-        failed = delete_one(fd, index, family, bytes, prefix);
+        failed = send_delete_address(fd, index, family, bytes, prefix);
         for (prefix = 128; prefix >= 0 && failed == EADDRNOTAVAIL; prefix--) {
-            failed = delete_one(fd, index, family, bytes, prefix);
+            failed = send_delete_address(fd, index, family, bytes, prefix);
         }
         *removed = failed == 0;
     } else {
-        address_promote_secondaries(index);
+        address_enable_promote_secondaries(index);
         for (int i = 0; i < ADDRESS_SAME_MAX && failed == 0; i++) {
-            failed = delete_one(fd, index, family, bytes, prefix);
+            failed = send_delete_address(fd, index, family, bytes, prefix);
             *removed = *removed || failed == 0;
         }
     }
@@ -222,7 +225,7 @@ int address_remove(const char *address, const char *interface, bool *removed)
     if (fd < 0) {
         return errno;
     }
-    failed = delete_all(fd, index, address, removed);
+    failed = delete_address_with_any_prefix(fd, index, address, removed);
     close(fd);
     return failed;
 }

@@ -1,17 +1,18 @@
-/* Checking and building the messages of the guardian: see protocol.h. */
+/* Validates and builds the messages between batond and the guardian; see protocol.h. */
 #include "system/guardian/protocol.h"
 
 #include <arpa/inet.h>
 #include <string.h>
 
-#define GUARDIAN_TIME_MAX_MS 3600000 /* no budget or timeout is longer */
+/* upper limit of a service stop timeout or a watchdog timeout */
+#define GUARDIAN_TIME_MAX_MS 3600000
 
-static bool ends(const char *text, size_t size)
+static bool is_nul_terminated(const char *text, size_t size)
 {
     return memchr(text, 0, size) != NULL;
 }
 
-const char *guardian_address_split(char *value)
+const char *guardian_split_ip_and_interface(char *value)
 {
     char *blank = strchr(value, ' ');
 
@@ -22,18 +23,18 @@ const char *guardian_address_split(char *value)
     return blank + 1;
 }
 
-static const char *check_stop_list(const char *list, size_t size)
+static const char *validate_stop_commands(const char *list, size_t size)
 {
     struct stop_list_line line;
     unsigned char bytes[16];
     int family, prefix_len;
 
     if (memchr(list, 0, size) != list + size - 1) {
-        return "a stop list of the wrong size";
+        return "a request whose list of stop commands has the wrong length";
     }
-    while (stop_list_read_line(&list, &line)) {
+    while (stop_list_read_header_line(&list, &line)) {
         if (strcmp(line.key, "address") == 0 &&
-            (guardian_address_split(line.value)[0] == 0 ||
+            (guardian_split_ip_and_interface(line.value)[0] == 0 ||
              !guardian_address_parse(line.value, &family, bytes, &prefix_len))) {
             return "a floating address without a prefix length or an interface";
         }
@@ -46,44 +47,42 @@ const char *guardian_request_check(const void *message, size_t size)
     const struct guardian_request *request = message;
 
     if (size < sizeof request->head || request->head.magic != GUARDIAN_MAGIC) {
-        return "not a message for a guardian";
+        return "a message that is not a valid baton-guardian request";
     }
     if (request->head.version != GUARDIAN_VERSION) {
-        return "a message of another version of Baton";
+        return "a request from another version of Baton";
     }
-    if (request->head.op < GUARDIAN_HELLO || request->head.op > GUARDIAN_ASK ||
+    if (request->head.op < GUARDIAN_HELLO || request->head.op > GUARDIAN_QUERY ||
         size < sizeof *request ||
         size > sizeof *request + (request->head.op == GUARDIAN_ARM ? STOP_LIST_MAX : 0)) {
-        return "an unknown operation, or one of the wrong size";
+        return "a request with an unknown operation or the wrong size";
     }
-    if (!ends(request->group, sizeof request->group) ||
-        !ends(request->path, sizeof request->path)) {
-        return "a text without an end";
+    if (!is_nul_terminated(request->group, sizeof request->group) ||
+        !is_nul_terminated(request->path, sizeof request->path)) {
+        return "a request with an unterminated string";
     }
-    switch (request->head.op) {
-    case GUARDIAN_HELLO:
+    if (request->head.op == GUARDIAN_HELLO) {
         return NULL;
-    case GUARDIAN_WATCHDOG:
+    }
+    if (request->head.op == GUARDIAN_WATCHDOG) {
         return request->path[0] != 0 &&
                        (request->budget_ms < 1 || request->budget_ms > GUARDIAN_TIME_MAX_MS)
-                   ? "the watchdog timeout must be 1 ms to an hour"
+                   ? "a watchdog timeout that is not between 1 ms and 1 h"
                    : NULL;
-    default:
-        break;
     }
     if (request->group[0] == 0) {
-        return "no group is named";
+        return "a request without a group name";
     }
     if (request->until_ms < 0 || request->until_ms > INT64_MAX / 4) {
-        return "an invalid time";
+        return "a request with an invalid deadline";
     }
     if (size == sizeof *request) {
         return NULL;
     }
     if (request->budget_ms < 1 || request->budget_ms > GUARDIAN_TIME_MAX_MS) {
-        return "a budget must be 1 ms to an hour";
+        return "a timeout for stopping the service that is not between 1 ms and 1 h";
     }
-    return check_stop_list((const char *)message + sizeof *request, size - sizeof *request);
+    return validate_stop_commands((const char *)message + sizeof *request, size - sizeof *request);
 }
 
 const char *guardian_answer_check(const void *message, size_t size)
@@ -91,21 +90,22 @@ const char *guardian_answer_check(const void *message, size_t size)
     const struct guardian_answer *answer = message;
 
     if (size < sizeof answer->head || answer->head.magic != GUARDIAN_MAGIC) {
-        return "not an answer of a guardian";
+        return "the reply on the guardian's socket is not a guardian message";
     }
     if (answer->head.version != GUARDIAN_VERSION) {
-        return "a guardian of another version of Baton; end it, and the daemon starts its own";
+        return "the guardian is from another version of Baton; stop it, and batond starts a new "
+               "one";
     }
     if (size != sizeof *answer) {
-        return "an answer of the wrong size";
+        return "the guardian's reply has the wrong size";
     }
-    if (!ends(answer->text, sizeof answer->text)) {
-        return "an answer without an end";
+    if (!is_nul_terminated(answer->text, sizeof answer->text)) {
+        return "the guardian's reply has an unterminated string";
     }
     return NULL;
 }
 
-bool guardian_request_begin(
+bool guardian_request_init(
     struct guardian_request *request, enum guardian_op op, uint64_t number, const char *group)
 {
     size_t len = strlen(group);

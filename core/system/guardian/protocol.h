@@ -1,31 +1,28 @@
-/* What the daemon and the guardian of its node say to each other.
+/* The protocol between batond and the guardian on the same node.
  *
- * The guardian is a small program of its own that stops the service when the daemon can't: it
- * is dead, stopped, or hangs. All that it believes is the last message it
- * got. Each group is armed until a moment, and unless a newer message moves that moment or
+ * The guardian is a small separate process that stops the service if batond is dead, stopped or
+ * hung. batond arms each group with a deadline. Unless a later request changes the deadline or
  * disarms the group, the guardian then runs the group's stop list (base/stop_list.h).
  *
- * Over a UNIX socket of SOCK_SEQPACKET: one message a packet, one answer to each request, in
- * order. A request is a struct guardian_request, and the stop list if it has one.
- * An answer is a struct guardian_answer.
- * The head of both is the same in all versions: a daemon and a guardian of
- * different versions can tell each other so. Both are of one machine: native byte order.
+ * Messages go over a SOCK_SEQPACKET UNIX socket in native byte order, one per packet. Each request
+ * gets one answer, in order. A request is a struct guardian_request, optionally followed by a stop
+ * list; an answer is a struct guardian_answer. The header of both is the same in all versions, so
+ * that a version mismatch can be reported.
  *
- * One daemon at a time. A second one is answered GUARDIAN_BUSY and its connection is closed. A
- * connection that ends changes nothing: what is armed stays armed, a daemon that comes back in
- * time goes on. Only root and the guardian's own user are listened to.
+ * Only one batond may be connected; a second one gets GUARDIAN_BUSY and is disconnected. A closed
+ * connection leaves all groups armed, so a batond that reconnects in time can continue. Only root
+ * and the guardian's own user may connect.
  *
- *   HELLO      first; the answer says which guardian it is (`instance`)
- *   WATCHDOG   the hardware watchdog to feed from now on; "" for none. While a group is armed
- *              it stays the one it is: DONE, and the text says so. REFUSED: there is none
- *   ARM        stop it at `until_ms`, unless told otherwise before. In the past: at once. An
- *              end that is before the one it has is taken too: the newest word counts.
- *              Without a stop list, that of the last ARM stays
- *   DISARM     the service does not run here any more
- *   ASK        what is it up to; the answer has it, as that to any other does
+ *   HELLO      the first request; `instance` in the answer identifies the guardian
+ *   WATCHDOG   selects the hardware watchdog to feed; "" for none. While a group is armed the
+ *              device is not changed: the result is DONE, with a note in `text`. REFUSED means
+ *              that no watchdog is in use
+ *   ARM        sets the group's deadline to `until_ms`, even if that is earlier than before. A
+ *              past deadline stops the group at once. Without a stop list, the last one is kept
+ *   DISARM     cancels the deadline, because the service no longer runs on this node
+ *   QUERY      only requests the group's state, which every answer contains
  *
- * Pure: no I/O. protocol.c checks and builds messages, for both sides.
- */
+ * protocol.c validates and builds messages for both sides, and does no I/O. */
 #ifndef BATON_SYSTEM_GUARDIAN_PROTOCOL_H
 #define BATON_SYSTEM_GUARDIAN_PROTOCOL_H
 
@@ -46,75 +43,72 @@ enum guardian_op {
     GUARDIAN_WATCHDOG,
     GUARDIAN_ARM,
     GUARDIAN_DISARM,
-    GUARDIAN_ASK,
+    GUARDIAN_QUERY,
 };
 
 struct guardian_head {
     uint32_t magic;
     uint16_t version, op;
-    uint64_t number; /* of the request; its answer has the same */
+    uint64_t number; /* request ID, repeated in the answer */
 };
 
 struct guardian_request {
     struct guardian_head head;
-    char group[GUARDIAN_NAME_MAX]; /* ends with 0; "" for HELLO and WATCHDOG */
-    int64_t until_ms;              /* ARM: CLOCK_BOOTTIME */
-    int64_t epoch;                 /* ARM: of the baton that is held; 0: it is only asked for */
-    int32_t budget_ms;             /* ARM: lease_times.guardian_ms; WATCHDOG: its timeout */
-    char path[GUARDIAN_PATH_MAX];  /* WATCHDOG: the device */
+    char group[GUARDIAN_NAME_MAX]; /* NUL-terminated group name; "" for HELLO and WATCHDOG */
+    int64_t until_ms;  /* ARM: time (CLOCK_BOOTTIME) at which the guardian stops the group */
+    int64_t epoch;     /* ARM: the group's ownership epoch; 0: not yet the owner */
+    int32_t budget_ms; /* ARM: time allowed for the stop; WATCHDOG: the timeout */
+    char path[GUARDIAN_PATH_MAX]; /* WATCHDOG: path of the device */
 };
 
 struct guardian_message {
     struct guardian_request request;
-    char stop_list[STOP_LIST_MAX]; /* ARM, optional; it is sent up to its final 0 */
+    char stop_list[STOP_LIST_MAX]; /* ARM: optional NUL-terminated commands that stop the group */
 };
 
-enum guardian_word {
-    GUARDIAN_DONE = 1, /* so it is */
-    GUARDIAN_REFUSED,  /* no; `text` says why */
-    GUARDIAN_BUSY,     /* another daemon is connected */
-    GUARDIAN_STRANGE,  /* another version, or not understood; the connection is closed */
+enum guardian_result {
+    GUARDIAN_DONE = 1,    /* the request succeeded */
+    GUARDIAN_REFUSED,     /* the request was refused; `text` has the reason */
+    GUARDIAN_BUSY,        /* another batond is already connected */
+    GUARDIAN_BAD_REQUEST, /* malformed request or other version; the connection is closed */
 };
 
 enum guardian_state {
-    GUARDIAN_NONE = 0, /* no such group */
-    GUARDIAN_DISARMED, /* the group is known, not armed, and has not fired since it was first armed
-                        */
+    GUARDIAN_NONE = 0, /* the guardian does not know the group */
+    GUARDIAN_DISARMED, /* the guardian has no deadline for the group, and has not stopped it */
     GUARDIAN_ARMED,
-    GUARDIAN_FIRING, /* it is stopping the service */
-    GUARDIAN_FIRED,  /* it has stopped the service, all that it tried succeeded */
-    GUARDIAN_FAILED, /* not all of it succeeded; it tries again until it does or is told otherwise
-                      */
+    GUARDIAN_FIRING, /* the deadline has passed, and the guardian is stopping the service */
+    GUARDIAN_FIRED,  /* the guardian has stopped the service successfully */
+    GUARDIAN_FAILED, /* the stop failed; the guardian retries until success or a new request */
 };
 
 struct guardian_answer {
-    struct guardian_head head; /* op and number of the request */
-    int32_t word;              /* enum guardian_word */
-    int32_t state;             /* enum guardian_state of the group */
-    uint64_t instance;         /* another one is another guardian, that knows nothing */
-    int64_t until_ms, epoch;   /* ARMED and after: of the last ARM */
-    int64_t fired_ms, over_ms; /* FIRED, FAILED: when it began to stop the service, and was over */
-    int64_t uid;               /* the user that runs the stop lists */
-    char text[256]; /* why not, or of FIRED and FAILED what happened, or ""; ends with 0 */
+    struct guardian_head head;     /* operation and request ID, copied from the request */
+    int32_t result;                /* enum guardian_result */
+    int32_t state;                 /* enum guardian_state of the group */
+    uint64_t instance;             /* guardian ID; a new ID means that all armed state was lost */
+    int64_t until_ms, epoch;       /* deadline and epoch of the last ARM request */
+    int64_t fired_ms, finished_ms; /* start and end time of the guardian's stop of the group */
+    int64_t uid;                   /* user ID under which the guardian runs the stop commands */
+    char text[256]; /* NUL-terminated reason of a refusal, or outcome of the stop, or "" */
 };
 
-/* Is this a whole request of this version that can be carried out as it stands: lengths, ends of
- * texts, counts, an address that parses? NULL, or what is wrong with it in a sentence that lasts
- * for ever. Nothing is read beyond `size`. */
+/* Validates a request: version, sizes, string termination, times and addresses. Returns NULL if it
+ * is valid, else a static description of the problem. Reads at most `size` bytes. */
 const char *guardian_request_check(const void *message, size_t size);
 
-/* The same for an answer. */
+/* Validates an answer. Returns NULL if it is valid, else a static error message. */
 const char *guardian_answer_check(const void *message, size_t size);
 
-/* Begin a request: zeroed, head and group filled in. False: the name is too long. */
-bool guardian_request_begin(
+/* Zeroes `request` and sets its header and group. Returns false if the group name is too long. */
+bool guardian_request_init(
     struct guardian_request *request, enum guardian_op op, uint64_t number, const char *group);
 
-/* Splits the value of an "#address" line in place, and returns the interface; "" if it has none. */
-const char *guardian_address_split(char *value);
+/* Splits "CIDR INTERFACE" in place, and returns the interface; "" if there is none. */
+const char *guardian_split_ip_and_interface(char *value);
 
-/* "10.9.0.100/24" or "fd00::9/64": AF_INET or AF_INET6, 4 or 16 bytes, and the prefix's length.
- * False: it is no such thing. */
+/* Parses "10.9.0.100/24" or "fd00::9/64" into the family (AF_INET or AF_INET6), 4 or 16 bytes and
+ * the prefix length. Returns false if `text` is invalid. */
 bool guardian_address_parse(
     const char *text, int *family, unsigned char bytes[16], int *prefix_len);
 

@@ -10,51 +10,54 @@ struct head {
 
 #define VERSION 1
 
-/* Behind what is there; 0: there is no room. */
-static size_t add_words(const char *const *words, size_t used, char *buffer, size_t size)
+/* Appends the strings to `buffer` at offset `used`. Returns the new offset; 0 if they don't fit. */
+static size_t append_strings(const char *const *strings, size_t used, char *buffer, size_t size)
 {
-    for (; *words != NULL; words++) {
-        size_t len = strlen(*words) + 1;
+    for (; *strings != NULL; strings++) {
+        size_t len = strlen(*strings) + 1;
 
         if (len > size - used) {
             return 0;
         }
-        memcpy(buffer + used, *words, len);
+        memcpy(buffer + used, *strings, len);
         used += len;
     }
     return used;
 }
 
-static uint16_t count_words(const char *const *words)
+static uint16_t count_strings(const char *const *strings)
 {
     uint16_t n = 0;
 
-    while (n < UINT16_MAX && words[n] != NULL) {
+    while (n < UINT16_MAX && strings[n] != NULL) {
         n++;
     }
     return n;
 }
 
-size_t runner_call_write(
+size_t runner_serialize_request(
     const struct program *program, const char *const *env, char *buffer, size_t size)
 {
     static const char *const none[] = {NULL};
     const char *const *more = env != NULL ? env : none;
-    struct head head = {VERSION,           count_words(program->argv),
-                        count_words(more), program->reaped,
-                        program->sweep,    program->bound};
+    struct head head = {VERSION,
+                        count_strings(program->argv),
+                        count_strings(more),
+                        program->reaped,
+                        program->sweep,
+                        program->bound};
     size_t used = sizeof head;
 
-    if (size < sizeof head || head.n_argv > SPAWN_WORDS_MAX || head.n_env > RUNNER_ENV_MAX) {
+    if (size < sizeof head || head.n_argv > SPAWN_ARGS_MAX || head.n_env > RUNNER_ENV_MAX) {
         return 0;
     }
     memcpy(buffer, &head, sizeof head);
-    used = add_words(program->argv, used, buffer, size);
-    return used > 0 ? add_words(more, used, buffer, size) : 0;
+    used = append_strings(program->argv, used, buffer, size);
+    return used > 0 ? append_strings(more, used, buffer, size) : 0;
 }
 
-/* Where the next word begins; NULL: this one does not end. */
-static const char *take_words(const char *at, const char *end, const char **words, int n)
+/* Parses `n` NUL-terminated strings. Returns the position after them; NULL if one is cut off. */
+static const char *parse_strings(const char *at, const char *end, const char **strings, int n)
 {
     int i;
 
@@ -64,14 +67,14 @@ static const char *take_words(const char *at, const char *end, const char **word
         if (zero == NULL) {
             return NULL;
         }
-        words[i] = at;
+        strings[i] = at;
         at = zero + 1;
     }
-    words[n] = NULL;
+    strings[n] = NULL;
     return at;
 }
 
-bool runner_call_read(const char *data, size_t len, struct runner_call *call)
+bool runner_parse_request(const char *data, size_t len, struct runner_call *call)
 {
     const char *at = data + sizeof(struct head), *end = data + len;
     struct head head;
@@ -80,14 +83,14 @@ bool runner_call_read(const char *data, size_t len, struct runner_call *call)
         return false;
     }
     memcpy(&head, data, sizeof head);
-    if (head.version != VERSION || head.n_argv == 0 || head.n_argv > SPAWN_WORDS_MAX ||
+    if (head.version != VERSION || head.n_argv == 0 || head.n_argv > SPAWN_ARGS_MAX ||
         head.n_env > RUNNER_ENV_MAX) {
         return false;
     }
     call->reaped = head.reaped != 0;
     call->sweep = head.sweep != 0;
     call->bound = head.bound != 0;
-    at = take_words(at, end, call->argv, head.n_argv);
-    at = at != NULL ? take_words(at, end, call->env, head.n_env) : NULL;
+    at = parse_strings(at, end, call->argv, head.n_argv);
+    at = at != NULL ? parse_strings(at, end, call->env, head.n_env) : NULL;
     return at == end;
 }

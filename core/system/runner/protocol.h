@@ -1,10 +1,9 @@
-/* What batond asks the runner for: one program.
+/* The protocol by which batond requests the runner to start a program.
  *
- * A call is one packet with four descriptors: what the program reads, its output, its errors, and a
- * link of its own. By that the daemon asks it to end (RUNNER_TERM, RUNNER_STOP), and hears in a
- * struct runner_end how it did. Where the daemon is gone before, one that is reaped or bound is
- * stopped; another goes on.
- */
+ * A call is one packet with four file descriptors: the program's stdin, stdout and stderr, and a
+ * control socket (the link). batond may send RUNNER_TERM or RUNNER_STOP over the link, and receives
+ * the exit status as a struct runner_end. If batond closes the link early, a `reaped` or `bound`
+ * program is killed; any other program keeps running. */
 #ifndef BATON_SYSTEM_RUNNER_PROTOCOL_H
 #define BATON_SYSTEM_RUNNER_PROTOCOL_H
 
@@ -13,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define RUNNER_CALL_MAX ((size_t)160 * 1024) /* bytes of a call */
+#define RUNNER_CALL_MAX ((size_t)160 * 1024) /* maximum size of a call packet in bytes */
 #define RUNNER_ENV_MAX  64
 
 #define RUNNER_TERM     't'
@@ -28,21 +27,22 @@ enum runner_descriptor {
 };
 
 struct runner_call {
-    bool reaped, sweep, bound; /* as in struct program */
-    const char *argv[SPAWN_WORDS_MAX + 1];
-    const char *env[RUNNER_ENV_MAX + 1]; /* besides the runner's own */
+    bool reaped, sweep, bound; /* same meaning as in struct program */
+    const char *argv[SPAWN_ARGS_MAX + 1];
+    const char *env[RUNNER_ENV_MAX + 1]; /* variables added to baton-runner's own environment */
 };
 
 struct runner_end {
-    int32_t code;   /* -1: it was killed */
-    int32_t signal; /* that killed it; 0: nobody saw its end */
+    int32_t code;   /* exit code; -1 if the program was killed */
+    int32_t signal; /* signal that killed the program; 0: none, or unknown */
 };
 
-/* How many bytes it are; 0: more than `size`, or too many words. `env` may be NULL. */
-size_t runner_call_write(
+/* Serialises a call into `buffer`; `env` may be NULL. Returns the length, or 0 if the call exceeds
+ * `size` or has too many arguments or environment variables. */
+size_t runner_serialize_request(
     const struct program *program, const char *const *env, char *buffer, size_t size);
 
-/* False: not a call. The words are where `data` is. */
-bool runner_call_read(const char *data, size_t len, struct runner_call *call);
+/* Parses a call packet, and returns false if it is malformed. `call` points into `data`. */
+bool runner_parse_request(const char *data, size_t len, struct runner_call *call);
 
 #endif

@@ -23,7 +23,7 @@ struct running {
     struct running *prev, *next;
 };
 
-struct caller { /* a daemon */
+struct caller { /* a connection from batond */
     struct runner *runner;
     int fd;
     struct event *calls;
@@ -38,7 +38,7 @@ struct runner {
     bool listens;
 };
 
-/* ---- A program --------------------------------------------------------------------------- */
+/* ---- Running programs -------------------------------------------------------------------- */
 
 static void program_free(struct running *program)
 {
@@ -48,48 +48,46 @@ static void program_free(struct running *program)
     free(program);
 }
 
-static void runner_stop(struct running *program)
+static void kill_program(struct running *program)
 {
     if (program->reaped) {
         reaper_stop(program->pid);
     } else {
         program->sweep = true;
-        spawn_kill(program->pid);
+        spawn_kill_process_group(program->pid);
     }
 }
 
-static void on_link_readable(evutil_socket_t fd, short what, void *arg)
+static void on_control_socket_readable(evutil_socket_t fd, short what, void *arg)
 {
     struct running *program = arg;
-    char word;
-    ssize_t got = recv(fd, &word, 1, MSG_DONTWAIT);
+    char command;
+    ssize_t got = recv(fd, &command, 1, MSG_DONTWAIT);
 
     (void)what;
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    if (got != 1) { /* nobody waits for it any more */
+    if (got != 1) { /* batond has closed the control socket */
         event_del(program->readable);
         if (program->reaped || program->bound) {
-            runner_stop(program);
+            kill_program(program);
         }
-    } else if (word == RUNNER_TERM) {
+    } else if (command == RUNNER_TERM) {
         kill(-program->pid, SIGTERM);
     } else {
-        runner_stop(program);
+        kill_program(program);
     }
 }
 
-static void tell_end(int link, int code, int signal)
+static void send_exit_status(int link, int code, int signal)
 {
     const struct runner_end end = {code, signal};
 
-    if (send(link, &end, sizeof end, MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
-        errno = 0; /* the daemon is gone */
-    }
+    send(link, &end, sizeof end, MSG_NOSIGNAL | MSG_DONTWAIT); /* batond may have closed `link` */
 }
 
-static void on_runner_ended(evutil_socket_t number, short what, void *arg)
+static void on_child_exit(evutil_socket_t number, short what, void *arg)
 {
     struct runner *runner = arg;
     struct running *program, *next;
@@ -99,18 +97,19 @@ static void on_runner_ended(evutil_socket_t number, short what, void *arg)
     (void)what;
     DL_FOREACH_SAFE(runner->programs, program, next)
     {
-        if (spawn_ended(program->pid, program->sweep, &info)) {
+        if (spawn_try_reap(program->pid, program->sweep, &info)) {
             bool exited = info.si_code == CLD_EXITED;
 
-            tell_end(program->link, exited ? info.si_status : -1, exited ? 0 : info.si_status);
+            send_exit_status(
+                program->link, exited ? info.si_status : -1, exited ? 0 : info.si_status);
             program_free(program);
         }
     }
 }
 
-/* ---- A call ------------------------------------------------------------------------------ */
+/* ---- Requests from batond ---------------------------------------------------------------- */
 
-static void close_all(const int *fd, int n)
+static void close_descriptors(const int *fd, int n)
 {
     int i;
 
@@ -119,10 +118,10 @@ static void close_all(const int *fd, int n)
     }
 }
 
-/* Our own environment, and what the daemon adds. */
-static void make_env(const struct runner_call *call, const char **env, size_t size)
+/* Fills `env` with the runner's default environment and the variables of the request. */
+static void build_environment(const struct runner_call *call, const char **env, size_t size)
 {
-    const char *const *own = spawn_environment();
+    const char *const *own = spawn_build_default_environment();
     size_t n = 0, i;
 
     for (i = 0; own[i] != NULL && n + 1 < size; i++) {
@@ -134,7 +133,8 @@ static void make_env(const struct runner_call *call, const char **env, size_t si
     env[n] = NULL;
 }
 
-/* `fd` as in enum runner_descriptor. All but the link are closed then. */
+/* Starts the requested program. `fd` is indexed by enum runner_descriptor; all descriptors except
+ * the control socket are closed before returning. */
 static void start_program(struct runner *runner, const struct runner_call *call, const int *fd)
 {
     const char *env[RUNNER_ENV_MAX + 16];
@@ -145,31 +145,31 @@ static void start_program(struct runner *runner, const struct runner_call *call,
     struct running *program = calloc(1, sizeof *program);
     int failed;
 
-    make_env(call, env, sizeof env / sizeof env[0]);
+    build_environment(call, env, sizeof env / sizeof env[0]);
     *program = (struct running){.runner = runner,
                                 .link = fd[RUNNER_LINK],
                                 .reaped = call->reaped,
                                 .bound = call->bound,
                                 .sweep = call->sweep};
     failed = spawn_program(&wanted, &pipes, &program->pid);
-    if (failed != 0) { /* as a shell says it */
+    if (failed != 0) { /* report the failure as a shell does, with exit code 126 or 127 */
         dprintf(fd[RUNNER_ERR], "can't run %s: %s\n", call->argv[0], strerror(failed));
-        tell_end(fd[RUNNER_LINK], failed == ENOENT ? 127 : 126, 0);
+        send_exit_status(fd[RUNNER_LINK], failed == ENOENT ? 127 : 126, 0);
         close(fd[RUNNER_LINK]);
         free(program);
     } else {
         DL_APPEND(runner->programs, program);
-        program->readable =
-            event_new(runner->base, program->link, EV_READ | EV_PERSIST, on_link_readable, program);
+        program->readable = event_new(
+            runner->base, program->link, EV_READ | EV_PERSIST, on_control_socket_readable, program);
         if (event_add(program->readable, NULL) != 0) {
-            runner_stop(program);
+            kill_program(program);
         }
     }
-    close_all(fd, RUNNER_LINK);
+    close_descriptors(fd, RUNNER_LINK);
 }
 
-/* How many descriptors came with the message, into `fd`. */
-static int take_descriptors(struct msghdr *message, int fd[RUNNER_DESCRIPTORS])
+/* Copies the file descriptors that came with `message` into `fd`, and returns their number. */
+static int extract_descriptors(struct msghdr *message, int fd[RUNNER_DESCRIPTORS])
 {
     const struct cmsghdr *head = CMSG_FIRSTHDR(message);
     size_t len;
@@ -182,7 +182,7 @@ static int take_descriptors(struct msghdr *message, int fd[RUNNER_DESCRIPTORS])
     return (int)(len / sizeof fd[0]);
 }
 
-static void hang_up(struct caller *caller)
+static void close_connection(struct caller *caller)
 {
     struct runner *runner = caller->runner;
 
@@ -195,16 +195,16 @@ static void hang_up(struct caller *caller)
     }
 }
 
-static void on_call(evutil_socket_t from, short what, void *arg)
+static void on_request_readable(evutil_socket_t from, short what, void *arg)
 {
     static char data[RUNNER_CALL_MAX];
     union {
         struct cmsghdr head;
         char room[CMSG_SPACE(RUNNER_DESCRIPTORS * sizeof(int))];
     } rights;
-    struct iovec part = {data, sizeof data};
+    struct iovec iov = {data, sizeof data};
     struct msghdr message = {
-        .msg_iov = &part, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
+        .msg_iov = &iov, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
     struct caller *caller = arg;
     struct runner_call call;
     int fd[RUNNER_DESCRIPTORS], n;
@@ -214,51 +214,52 @@ static void on_call(evutil_socket_t from, short what, void *arg)
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
-    n = got > 0 ? take_descriptors(&message, fd) : 0;
-    if (n == RUNNER_DESCRIPTORS && runner_call_read(data, (size_t)got, &call)) {
+    n = got > 0 ? extract_descriptors(&message, fd) : 0;
+    if (n == RUNNER_DESCRIPTORS && runner_parse_request(data, (size_t)got, &call)) {
         start_program(caller->runner, &call, fd);
         return;
     }
-    close_all(fd, n);
-    hang_up(caller); /* gone, or it speaks something else */
+    close_descriptors(fd, n);
+    close_connection(caller); /* EOF, or a malformed request */
 }
 
-static bool runner_answer(struct runner *runner, int fd)
+static bool add_connection(struct runner *runner, int fd)
 {
     struct caller *caller = calloc(1, sizeof *caller);
 
     *caller = (struct caller){.runner = runner, .fd = fd};
     DL_APPEND(runner->callers, caller);
-    caller->calls = event_new(runner->base, fd, EV_READ | EV_PERSIST, on_call, caller);
+    caller->calls = event_new(runner->base, fd, EV_READ | EV_PERSIST, on_request_readable, caller);
     if (event_add(caller->calls, NULL) != 0) {
-        hang_up(caller);
+        close_connection(caller);
         return false;
     }
     return true;
 }
 
-static void on_connection(evutil_socket_t fd, short what, void *arg)
+static void on_listener_readable(evutil_socket_t fd, short what, void *arg)
 {
     int caller = accept(fd, NULL, NULL);
 
     (void)what;
     if (caller >= 0) {
-        runner_answer(arg, caller);
+        add_connection(arg, caller);
     }
 }
 
-/* ---- The whole --------------------------------------------------------------------------- */
+/* ---- Event loop -------------------------------------------------------------------------- */
 
-static bool runner_begin(struct runner *runner, int fd)
+static bool register_events(struct runner *runner, int fd)
 {
-    runner->ended = evsignal_new(runner->base, SIGCHLD, on_runner_ended, runner);
+    runner->ended = evsignal_new(runner->base, SIGCHLD, on_child_exit, runner);
     if (event_add(runner->ended, NULL) != 0) {
         return false;
     }
     if (!runner->listens) {
-        return runner_answer(runner, fd);
+        return add_connection(runner, fd);
     }
-    runner->listener = event_new(runner->base, fd, EV_READ | EV_PERSIST, on_connection, runner);
+    runner->listener =
+        event_new(runner->base, fd, EV_READ | EV_PERSIST, on_listener_readable, runner);
     return event_add(runner->listener, NULL) == 0;
 }
 
@@ -272,21 +273,22 @@ enum baton_err runner_serve(int fd, bool listens, struct baton_error *error)
         return baton_fail(error, BATON_IO, "can't start the event loop: %s", strerror(errno));
     }
     signal(SIGPIPE, SIG_IGN);
-    if (!runner_begin(&runner, fd)) {
-        err = baton_fail(error, BATON_IO, "can't watch for calls: %s", strerror(errno));
+    if (!register_events(&runner, fd)) {
+        err =
+            baton_fail(error, BATON_IO, "can't wait for requests from batond: %s", strerror(errno));
     } else {
         event_base_dispatch(runner.base);
     }
-    /* Those that are reaped end with us, others go on. */
+    /* Kill the programs that run under a reaper; the other programs outlive the runner. */
     DL_FOREACH_SAFE(runner.programs, program, next)
     {
         if (program->reaped) {
-            runner_stop(program);
+            kill_program(program);
         }
         program_free(program);
     }
     while (runner.callers != NULL) {
-        hang_up(runner.callers);
+        close_connection(runner.callers);
     }
     event_free(runner.ended);
     if (runner.listener != NULL) {

@@ -1,4 +1,4 @@
-/* The runner: starts programs for batond as the user that it is itself. */
+/* The runner starts programs for batond, under the runner's own user ID. */
 #ifndef BATON_SYSTEM_RUNNER_SERVER_H
 #define BATON_SYSTEM_RUNNER_SERVER_H
 
@@ -6,8 +6,8 @@
 
 #include <stdbool.h>
 
-/* Take calls by `fd`: a connection to one daemon, until that is gone; or where it `listens`, those
- * of all that connect, for good. */
+/* Serves requests to start programs. If `listens` is set, `fd` is a listening socket and is served
+ * indefinitely. Otherwise `fd` is a connection to one batond, and is served until it closes. */
 enum baton_err runner_serve(int fd, bool listens, struct baton_error *error);
 
 #endif

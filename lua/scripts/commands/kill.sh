@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows unit.sh, and stop.sh follows with the kill command
-# Kills what the start command has started, and a stop command that hangs.
+# Kills the processes of the start command, and a stop command that hangs.
 for one in "$stop_unit" "$unit"; do
     ! unit_has_processes "$one" || kill_cgroup
 done

@@ -1,17 +1,17 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows unit.sh, tag.sh and systemd/journal.sh
-# Runs the start command. $3 is the status command: what runs already is not started a second time.
+# Runs the start command, unless the status command $3 reports that the service is already running.
 ! sh -c "$3" >/dev/null 2>&1 </dev/null || exit 0
 $systemd || { find_tag "$3"; set_tag; run_directly; exit; }
-start() { run_in_unit "$unit" --property=RemainAfterExit=yes --description="$1, started by Baton" 2>&1; }
-error=$(start "$1") && exit 0
+start_unit() { run_in_unit "$unit" --property=RemainAfterExit=yes --description="$1, started by Baton" 2>&1; }
+error=$(start_unit "$1") && exit 0
 case $error in
 *already*)
-    # An earlier start is still under way, or its unit is left over.
+    # An earlier start is still in progress, or its unit is left over.
     [ "$(systemctl is-active -- "$unit")" != activating ] || exit 0
     systemctl stop -- "$unit"
     systemctl reset-failed -- "$unit" 2>/dev/null
-    error=$(start "$1") && exit 0
+    error=$(start_unit "$1") && exit 0
     ;;
 esac
 print_journal "$unit" >&2 || printf '%s\n' "$error" >&2

@@ -1,14 +1,14 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows unit.sh
-# Runs the status command, which exits with 0 if the resource runs and with 3 if not, and prints the state.
-# It may hang with the service, and the node must answer all the same. The status request sets $status_timeout.
+# Runs the status command, which exits with 0 if the resource runs and with 3 if not, and prints the state. The command
+# may hang together with the service, so it is killed after $status_timeout, which the status request sets.
 output=$(${status_timeout:+timeout -s KILL "$status_timeout"} sh -c "$line" 2>&1 </dev/null)
 code=$?
 if unit_has_processes "$stop_unit"; then
     echo 'stopping: the stop command runs'
 elif [ $code = 0 ]; then
     ! $systemd || unit_has_processes "$unit" || true 2>/dev/null >"$outside"
-    echo 'running: the status command says so'
+    echo 'running: the status command exits with 0'
 elif [ $code = 137 ]; then
     state=unknown
     if [ -e "$outside" ] || unit_has_processes "$unit"; then state='failed timed_out'; fi
@@ -20,15 +20,15 @@ elif unit_has_processes "$unit"; then
     *) echo "failed: the status command exits with $code, but $left" ;;
     esac
 elif [ $code = 3 ]; then
-    echo 'stopped: the status command says so'
+    echo 'stopped: the status command exits with 3'
 elif $systemd && { [ -e "$outside" ] || [ -h "/run/systemd/units/invocation:$unit" ]; }; then
     
     echo "failed: it was started, but the status command exits with $code"
 elif [ $code = 1 ]; then
-    # LSB: the program is dead, and its pid file exists. That file may be all that is left after a power cut.
+    # LSB status 1: the program is dead, and its pid file exists. After a power cut that file may be all that is left.
     printf '%s\n' "unknown crashed: the status command exits with 1 (a stale pid file?)${output:+: $output}" | paste -s -d ' ' -
 else
-    # In one line, so that no line of it is taken for a state.
+    # The output is joined into one line, so that none of its lines is parsed as a state.
     printf '%s\n' "the status command exits with $code${output:+: $output}" | paste -s -d ' ' - >&2
     exit 1
 fi

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows unit.sh, tag.sh and systemd/journal.sh
-# Runs the stop command, and then ends what the start command has left. Many stop commands fail if nothing runs. That
-# is harmless if the resource has run only in its unit, the unit is empty, and the status command $3 agrees.
+# Runs the stop command, and terminates the start command's remaining processes. Many stop commands fail if nothing
+# runs; that is ignored if the resource ran only in its unit, the unit is empty, and the status command $3 exits with 3.
 is_stopped() {
     $systemd && [ ! -e "$outside" ] && ! unit_has_processes "$unit" || return 1
     sh -c "$3" >/dev/null 2>&1 </dev/null
@@ -23,5 +23,5 @@ if ! $systemd; then
     exit 0
 fi
 [ ! -e "$outside" ] || rm -f "$outside"
-# 5: there is no such unit.
+# Exit code 5 means that there is no such unit.
 systemctl stop -- "$unit" 2>/dev/null || [ $? = 5 ]

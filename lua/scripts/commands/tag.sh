@@ -15,7 +15,7 @@ find_tag() {
 # shellcheck disable=SC3045
 set_tag() { ulimit -H -x "$tag" || ulimit -H -w "$tag" || ulimit -x "$tag" || ulimit -w "$tag"; } 2>/dev/null
 
-# Sends the signal $1 to all tagged processes. Fails if there is none but zombies without threads.
+# Sends the signal $1 to all tagged processes. Fails if there are none, not counting zombies without threads.
 signal_tagged() {
     signal=$1 found=false
     for file in $(printf '%s\n' /proc/[0-9]*/limits | xargs grep -ls "^Max file locks .* $tag "); do

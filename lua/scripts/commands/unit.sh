@@ -1,8 +1,8 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2034  # follows linux/cgroup.sh, and another script follows
-# $1 names the transient units of a resource; $2 is the line for /bin/sh. A transient unit gives the processes a
-# cgroup, and the mounts of the machine instead of batond's private ones. It needs root, and it would leave the
-# network namespace of a login that has its own.
+# Functions that run a resource's commands. $1 is the base name of its transient units, and $2 the command for /bin/sh.
+# A transient unit gives the processes a cgroup, and the machine's mounts instead of batond's private ones. It is not
+# used without root, or if the login has its own network namespace.
 unit=$1.service stop_unit=$1:stop.service line=$2 systemd=false
 outside=/run/$1.outside # exists if the resource was seen running without a process in its unit
 # shellcheck disable=SC3013,SC3067  # dash, bash and BusyBox have -ef and -O
@@ -10,8 +10,8 @@ if [ -O /run/systemd/system ] && [ /proc/self/ns/net -ef /proc/1/ns/net ] && rea
     case $init in systemd | init) systemd=true ;; esac
 fi
 
-# Runs $line. A daemon may keep the streams that it was started with, and a request has not ended before they are
-# closed, so the output goes to a file. Prints it if the command fails.
+# Runs $line with its output in a file, and prints the output if it fails. A daemon may keep inherited stdout and stderr
+# open, which would keep the request from ending.
 run_directly() {
     output=$(mktemp) || exit 1
     exec 3>"$output" 4<"$output"
@@ -22,8 +22,8 @@ run_directly() {
     return $code
 }
 
-# run_in_unit UNIT [OPTION…]: runs $line there and waits for its end. Baton has the timeouts, not systemd. The line
-# travels in a variable, because systemd would expand each $ in an argument.
+# run_in_unit UNIT [OPTION…]: runs $line in a transient unit and waits for it. Baton enforces the timeouts, not systemd.
+# The command is passed in a variable, because systemd would expand each $ in an argument.
 run_in_unit() {
     # shellcheck disable=SC2016
     systemd-run --quiet --service-type=oneshot --property=TimeoutStopSec=infinity --property=TasksMax=infinity \

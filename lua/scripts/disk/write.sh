@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# For remote.bounded. Writes, syncs and removes a small file in $1.
+# For remote.shell_with_timeout. Writes, syncs and removes a small file in $1.
 case $(exec stat -f -c '%b %a' -- "$1" 2>/dev/null) in
 [1-9]*' 0') echo "$1: no space is left, except for root" >&2; exit 1 ;;
 esac

@@ -1,6 +1,5 @@
 # shellcheck shell=sh
-# Kills the Dovecot of the configuration file $1.
-# The master first, so that it starts no new children, then all that it has started.
+# Kills the Dovecot instance with the configuration file $1. The master comes first, so that it starts no new children.
 base=$(doveconf -c "$1" -h base_dir) || exit 9
 [ -s "$base/master.pid" ] || exit 0
 read -r pid <"$base/master.pid"

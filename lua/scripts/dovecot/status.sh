@@ -1,9 +1,8 @@
 # shellcheck shell=sh
-# Exits with 0 if the Dovecot of the configuration file $1 runs, with 3 if not, and with 9 if that is unknown.
-# The master's pid file says who; a number that another program has got since,
-# or a corpse that nobody has buried yet, does not count (a corpse has no exe). Who is not
-# root can't read the link of a process that is: its name has to do. Where processes are hidden
-# nobody can say.
+# Exits with 0 if the Dovecot instance with the configuration file $1 runs, with 3 if not, and with 9 if unknown. The
+# PID in master.pid does not count if another program has reused it, or if it is a zombie. Without root, /proc/PID/exe
+# of a root process can't be read, so the process name is compared instead. If /proc hides other users' processes, the
+# state is unknown.
 base=$(doveconf -c "$1" -h base_dir) || exit 9
 [ -d "$base" ] || exit 3
 [ -x "$base" ] || exit 9

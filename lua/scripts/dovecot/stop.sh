@@ -1,6 +1,5 @@
 # shellcheck shell=sh
-# Stops the Dovecot of the configuration file $1.
-# doveadm complains when nothing runs: that is what a stop wants.
+# Stops the Dovecot instance with the configuration file $1, if it runs; doveadm would fail otherwise.
 base=$(doveconf -c "$1" -h base_dir) || exit 9
 [ -s "$base/master.pid" ] || exit 0
 read -r pid <"$base/master.pid"

@@ -4,8 +4,8 @@
 name=$1 handler_text=$2 folder=/run/baton-drbd
 HANDLER="sh $folder/fence-peer"
 
-# Sets $role, $peer_role, $suspended, and $disk and $peer_disk, which are UpToDate only if all volumes are. What is not
-# there is "none". $waiter is the PID of the handler that waits for Baton, or 0.
+# Sets $role, $peer_role, $suspended, and $disk and $peer_disk, which are UpToDate only if all volumes are. A missing
+# value is "none". $waiter is the PID of the fence-peer handler that waits for Baton, or 0.
 read_state() {
     role=none peer_role=none disk=none peer_disk=none suspended=no waiter=0
     [ -e /proc/drbd ] || return 0
@@ -32,12 +32,12 @@ install_handler() {
     mkdir -p "$folder" && printf '%s\n' "$handler_text" >"$folder/new.$$" && mv -f "$folder/new.$$" "$folder/fence-peer"
 }
 
-# Fails, and says why, unless a primary that loses its peer waits for Baton before it acknowledges another write.
+# Prints the reason and fails, unless DRBD is set to suspend writes and wait for Baton when a primary loses its peer.
 check_settings() {
     settings=$(drbdsetup show --show-defaults "$name" && drbdadm dump "$name") || return
     live=$(printf '%s\n' "$settings" | sed '1,/^}/!d' | tr -s ' \t' '  ')
     case $live in *' fencing resource-and-stonith;'*) ;; *) echo 'fencing is not resource-and-stonith' && return 1 ;; esac
-    case $live in *' fencing dont-care;'* | *' fencing resource-only;'*) echo 'a volume has other fencing' && return 1 ;; esac
+    case $live in *' fencing dont-care;'* | *' fencing resource-only;'*) echo 'a volume has weaker fencing' && return 1 ;; esac
     case $live in *' protocol '[AB]';'*) echo 'the protocol is not C' && return 1 ;; esac
     case $live in *' allow-two-primaries yes;'* | *' allow-two-primaries ;'*) echo 'allow-two-primaries is on' && return 1 ;; esac
     settings=$({ drbdadm dump | sed -n '/^common/,/^}/p'; printf '%s\n' "$settings"; } | tr -s ' \t' '  ')

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh
-# Prints the state of this node's copy, or acts on it. $3 and $4 are numbers of remote.variable: one of VERBS in
-# drbd.lua, and the waiter that Baton has seen. A later waiter is about a later loss of the peer, and is left alone.
+# Prints or changes the state of this node's copy. $3 and $4 come from remote.encode_number: one of VERBS in drbd.lua,
+# and the PID of the handler that Baton has seen. A newer handler belongs to a later disconnection, and is ignored.
 read_state
 case $(($3 % 10)):$(($4 % 1000000000000000)) in
 0:*)

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh
-# Prints the state of being primary.
+# Prints the status line of the DRBD resource, which is "running" if this node is primary.
 read_state
 case $role:$waiter in
 Primary:*) echo 'running watch=1 expires=10: Primary' ;;

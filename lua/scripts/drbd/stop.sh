@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh, and status.sh follows
-# Calls off a promotion that waits, and demotes this node. udev may have the device open for a moment after an unmount.
+# Cancels a pending promotion, and demotes this node. Retries, since udev may keep the device open after an unmount.
 read_state
 [ "$role" = Primary ] || [ "$waiter" = 0 ] || kill -s USR2 "$waiter"
 tries=0

@@ -8,8 +8,8 @@ unset BATON_FENCE_SECRET
 fail() { printf '%s\n' "$*" >&2; exit 1; }
 command -v "$agent" >/dev/null || fail "$agent is not installed; correct the name, or install fence-agents"
 
-# An agent skips a parameter that it does not know, and may then act on another machine. It also writes the skipped
-# line to syslog, even a password. So the names are compared with its metadata first.
+# An agent skips an unknown parameter, and may then act on the wrong machine. It also logs the skipped line to syslog,
+# even a password. So the names are first compared with the agent's metadata.
 known=$(echo action=metadata | "$agent" 2>/dev/null | sed -n 's/.*<parameter name="\([^"]*\)".*/\1/p' | tr - _)
 [ "$(printf '%s' "$parameters" | grep -cv '^[A-Za-z0-9_-]*=')" = 0 ] || fail "the secret has more than one line"
 for name in $(printf '%s\n' "$parameters" | sed 's/=.*//'); do
@@ -26,11 +26,11 @@ run_agent() {
 
 run_agent "$action"
 [ $code != 0 ] || exit 0
-# Exit code 2 means off. But shells and Python also end with 2 if a program is broken, so the agent must print it too.
+# Exit code 2 means "off". Shells and Python also exit with 2 for a broken program, so the output must confirm it.
 [ "$action $code" = "status 2" ] || fail "$last"
 printf '%s\n' "$output" | grep -qx 'Status: OFF' || fail "$last"
 [ "${agent##*/}" = fence_virsh ] || exit 3
-# This agent also reports off if the host can't run virsh. Its list of machines is empty then.
+# fence_virsh also reports "off" if the host can't run virsh. In that case its list of machines is empty.
 run_agent list
 [ $code != 0 ] || ! printf '%s\n' "$output" | grep -q '^[^ ]*,$' || exit 3
 fail "fence_virsh lists no machine; check that its user can run virsh on the host ($last)"

@@ -5,9 +5,9 @@ action=$1
 shift
 fail() { printf '%s\n' "$*" >&2; exit 1; }
 command -v ipmitool >/dev/null || fail "ipmitool is not installed on the controller"
-# Older controllers never answer ipmitool's first request, so its own retries would slow down every call.
-send() { output=$(ipmitool -E -N 1 -R 1 "$@" chassis power "$action" 2>&1 </dev/null); }
-send "$@" || send "$@" || fail "$output"
+# Older BMCs never answer ipmitool's first request, so ipmitool's own retries would slow down every call.
+run_ipmitool() { output=$(ipmitool -E -N 1 -R 1 "$@" chassis power "$action" 2>&1 </dev/null); }
+run_ipmitool "$@" || run_ipmitool "$@" || fail "$output"
 [ "$action" = status ] || exit 0
 case $output in
 *"Chassis Power is on"*) exit 0 ;;

@@ -1,4 +1,4 @@
-# Blocks a node in the firewall of a Windows file server. file_server.lua has the arguments.
+# Blocks a node in the firewall of a Windows file server. file_server.lua describes the arguments.
 $verb = $args[0]; $name = $args[1]; $list = $args[2]; $addresses = $list.Split(' ')
 $rule = Get-NetFirewallRule -Name ($name + '*') | Where-Object { $_.Name -eq $name }
 if ($verb -eq 'ask') { if ($rule) { exit 3 }; exit 0 }

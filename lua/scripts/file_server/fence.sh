@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Blocks a node with nftables on a Linux file server. file_server.lua has the arguments.
-# The hook is prerouting, because packets for a container never pass input.
+# Blocks a node with nftables on a Linux file server. file_server.lua describes the arguments. The chain uses the
+# prerouting hook, because packets for a container never pass the input hook.
 verb=$1 name=$2 file=/etc/baton-fence/$2.nft PATH=$PATH:/usr/sbin:/sbin
 shift 2
 set -e

@@ -4,7 +4,7 @@ fail() { printf '%s\n' "$*" >&2; exit 1; }
 mount=$(timeout -s KILL 5 findmnt -n -o FSTYPE,OPTIONS -T "$1/." | tail -n 1)
 case $mount in
 nfs*,addr=* | cifs*,addr=* | smb3*,addr=*) ;;
-*) fail "$1 is no mount of NFS or SMB, or hangs" ;;
+*) fail "$1 is not an NFS or SMB mount, or hangs" ;;
 esac
 server=${mount##*,addr=}
 route=$(ip -o route get "${server%%,*}") || exit 1

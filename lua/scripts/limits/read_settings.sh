@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Prints "name = value" lines. $1: Postfix's configuration directory; the others: parameters.
+# Prints Postfix settings as "name = value" lines. $1 is the configuration directory, followed by parameter names.
 PATH=$PATH:/usr/sbin:/usr/local/sbin
 echo "client = ${SSH_CONNECTION%% *}"
 ! command -v fail2ban-client >/dev/null || echo "fail2ban = yes"

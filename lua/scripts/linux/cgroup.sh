@@ -22,7 +22,7 @@ find_cgroup() {
 # Prints the PIDs in $cgroup and below it.
 list_cgroup() { find "$cgroup" -name cgroup.procs -exec cat {} + 2>/dev/null; }
 
-# True if $cgroup has a process, or a thread that hangs in the kernel. Sets $left to a sentence about one.
+# True if $cgroup has a process, or a thread that hangs in the kernel. Sets $left to a message that names one.
 has_processes() {
     [ -d "$cgroup" ] || return 1
     if [ -e "$cgroup/cgroup.events" ]; then

@@ -1,15 +1,16 @@
 # shellcheck shell=sh
-# Prints whether a process listens on the TCP port $1, at a wildcard address or at one of the addresses in $2.
-# At any other address it may be another group's service, and counts only if a login or cron has started it.
-# With -p in $3 it names the process, which takes much longer.
+# Prints whether a process listens on the TCP port $1, at a wildcard address or at one of the addresses in $2. A
+# listener at any other address may be another group's service, and counts only if a login or cron has started it. If $3
+# is -p, the process is named, which takes much longer.
 #
-# Many servers close their port first, and then write their data. So a listener that no unit accounts for is noted, and
-# counts until its process has ended: with "remember" in $4, or if it lives in a login, as after `su -`.
+# Many servers close their port before they write their data. So a listener outside any unit is recorded in $note, and
+# counts until its process has exited. That applies if $4 is "remember", or if the process runs in a login session, as
+# after `su -`.
 note=/run/baton-listener
 [ -w /run ] || note=/run/baton/listener
 note=$note-${2%% *}-$1
 
-# Sets $born to the start time of the process $1. Fails if it has ended.
+# Sets $born to the start time of the process $1. Fails if the process has exited.
 read_start_time() {
     read -r stat <"/proc/$1/stat" || return
     # shellcheck disable=SC2086  # split into fields
@@ -17,8 +18,8 @@ read_start_time() {
     born=${20} && [ "$1:${18}" != Z:1 ]
 } 2>/dev/null
 
-# Sets $pid and $name to a noted process that still runs. Fails if there is none.
-find_noted() {
+# Sets $pid and $name to a recorded listener process that still runs. Fails if there is none.
+find_recorded_process() {
     [ -e "$note" ] || return 1
     while read -r pid noted name; do
         read_start_time "$pid" && [ "$born" = "$noted" ] && return 0
@@ -27,8 +28,8 @@ find_noted() {
     return 1
 }
 
-# note_processes PORT ADDRESS:PORT: notes all processes that have such a socket.
-note_processes() {
+# record_processes PORT ADDRESS:PORT: records all processes that listen on that socket.
+record_processes() {
     ss -Hltnp "sport = :$1" | grep -F " $2 " | grep -o '"[^"]*",pid=[0-9]*' | while IFS='"' read -r _ name pid; do
         pid=${pid#*=}
         [ "$name" = systemd ] || [ "$pid" = 1 ] || ! read_start_time "$pid" ||
@@ -36,21 +37,21 @@ note_processes() {
     done
 } 2>/dev/null
 
-# Prints the listeners as ss does. The kernel writes each 32 bits of an address in its own byte order, so both orders
-# are printed. Any IPv6 address counts.
-read_proc() {
+# Prints the listeners from /proc/net/tcp in the format of ss. The kernel prints each 32 bits of an address in host byte
+# order, so both byte orders are printed. Any IPv6 address counts as a wildcard.
+read_proc_listeners() {
     set -- "$(printf %04X "$1")" /proc/net/tcp
     [ ! -e /proc/net/tcp6 ] || set -- "$@" /proc/net/tcp6
     awk -v port="$1" '
-        function digit(at) { return index("123456789ABCDEF", substr($2, length($2) - 13 + at, 1)) }
-        function byte(n) { return digit(2 * n - 1) * 16 + digit(2 * n) }
+        function hex_digit(at) { return index("123456789ABCDEF", substr($2, length($2) - 13 + at, 1)) }
+        function hex_byte(n) { return hex_digit(2 * n - 1) * 16 + hex_digit(2 * n) }
         $4 != "0A" || $2 !~ ":" port "$" { next }
         length($2) > 13 && $2 !~ /^0000000000000000(FFFF0000|0000FFFF)/ { print "- - - *:0"; next }
-        { print "- - - " byte(1) "." byte(2) "." byte(3) "." byte(4) ":0" }
-        { print "- - - " byte(4) "." byte(3) "." byte(2) "." byte(1) ":0" }' "$2" ${3:+"$3"}
+        { print "- - - " hex_byte(1) "." hex_byte(2) "." hex_byte(3) "." hex_byte(4) ":0" }
+        { print "- - - " hex_byte(4) "." hex_byte(3) "." hex_byte(2) "." hex_byte(1) ":0" }' "$2" ${3:+"$3"}
 }
 
-sockets=$(ss -Hltne ${3:+"$3"} "sport = :$1" 2>/dev/null) || sockets=$(read_proc "$1") || exit 1
+sockets=$(ss -Hltne ${3:+"$3"} "sport = :$1" 2>/dev/null) || sockets=$(read_proc_listeners "$1") || exit 1
 while read -r _ _ _ local _ process && [ -n "$local" ]; do
     address=${local%:*} address=${address%\%*} address=${address#\[} address=${address#::ffff:}
     address=${address%\]}
@@ -66,8 +67,9 @@ while read -r _ _ _ local _ process && [ -n "$local" ]; do
     esac
     # shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
     case ${4:-}:$process in
-    remember:*) note_processes "$1" "$local" ;;
-    *cgroup:*/session-*) [ ! /proc/self/ns/net -ef /proc/1/ns/net ] || find_noted || note_processes "$1" "$local" ;;
+    remember:*) record_processes "$1" "$local" ;;
+    *cgroup:*/session-*) [ ! /proc/self/ns/net -ef /proc/1/ns/net ] || find_recorded_process ||
+        record_processes "$1" "$local" ;;
     esac
     case $process in
     *pid=*) name=${process#*\"} pid=${process#*pid=} && echo "running: pid ${pid%%,*} (${name%%\"*})" ;;
@@ -77,4 +79,4 @@ while read -r _ _ _ local _ process && [ -n "$local" ]; do
 done <<END
 $sockets
 END
-if find_noted; then echo "stopping: pid $pid ($name)"; else echo 'stopped: nobody listens'; fi
+if find_recorded_process; then echo "stopping: pid $pid ($name)"; else echo 'stopped: nobody listens'; fi

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Writes what the kernel still holds for the file systems of the directories $1, $2 …, so that no write arrives later.
-# A directory that does not exist has nothing to write. An automount is not triggered for this.
+# Flushes the file systems of the directories $1, $2 …, so that no cached write arrives later. A missing directory is
+# skipped, and an automount is not triggered.
 for directory; do
     type=$(awk -v path="$directory" '$2 == path { type = $3 } END { print type }' /proc/self/mounts)
     [ "$type" = autofs ] || error=$(sync -f -- "$directory" 2>&1) || case $error in

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# $1: the script; the rest is for it, see there. It gets a folder with what is listed here.
-# Follows state.sh.
+# Lists the source and the target in a temporary directory, and runs copy.sh, as the source's owner if possible. $1 is
+# the text of copy.sh, which describes the other arguments. Follows state.sh.
 script=$1 from=$2 to=$3 since=$5
 shift
 cd /
@@ -9,12 +9,12 @@ trap 'rm -rf -- "$temp"' EXIT
 trap 'exit 143' TERM HUP INT
 [ -e "$since" ] || since=$temp
 date +@%s.%N >"$temp/began"
-(shift 5 && state "$to" "$@" >"$temp/here" 2>"$temp/unseen") &
-(shift 5 && state "$from" "$@" -type f -cnewer "$since" -fprint0 "$temp/new" -false -o \
-    -type d -cnewer "$since" ! -newer "$since" -fprint0 "$temp/renamed" -false -o >"$temp/there" 2>"$temp/said")
+(shift 5 && list_files "$to" "$@" >"$temp/here" 2>"$temp/unseen") &
+(shift 5 && list_files "$from" "$@" -type f -cnewer "$since" -fprint0 "$temp/new" -false -o \
+    -type d -cnewer "$since" ! -newer "$since" -fprint0 "$temp/renamed" -false -o >"$temp/there" 2>"$temp/errors")
 wait
-if grep -v 'No such file or directory$' "$temp/said" >&2; then exit 1; fi
-# Is all of it one user's own? In folders on the target that are root's, nobody else may write then.
+if grep -v 'No such file or directory$' "$temp/errors" >&2; then exit 1; fi
+# Creates $temp/own if one user owns all source files and target folders, and, for root, nobody else can write there.
 dirs="$owner " others='' as_owner=
 [ "$owner" != 0 ] || { dirs="0 0 [0-7]*[0145] " && others="-o -perm -002"; }
 if ! grep -aqzv "^[^ ]* [^ ]* [^ ]* [^ ]* $owner $group [0-7]*[4-7][0-7][0-7] " "$temp/there" &&

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# By the source's own clock. $1: the source; $2: that of the two which is the share; then what `find` leaves out.
+# Prints the first file in the source $1 that has changed since the final copy, by the source's clock, and exits with 3.
+# $2 is the copy's folder on the share. The other arguments are filters for `find`.
 cd -- "$1" || exit 1
 [ -s "$2/.baton-copied" ] && read -r since <"$2/.baton-copied" || exit 3
 shift 2

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The new file is as the old one is: owner, mode, and what else can be copied. Says its name.
+# Creates a temporary file beside the file $1, with the same owner and mode, and prints its path.
 path=$(readlink -f -- "$1") || path=$1
 new=$(mktemp -- "$path.baton-XXXXXX") || exit 1
 if [ -e "$path" ]; then

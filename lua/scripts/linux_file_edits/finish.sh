@@ -1,16 +1,16 @@
 # shellcheck shell=sh
-# Replaces the file $1.
-# $2: the new file; $3: the sum that it must have; $4: that the old one must have still, or "".
-# Each state that the file was in is kept once, with $5 as its name's end; "": none is.
+# Replaces the file $1 by the temporary file $2, whose SHA-256 must be $3. If $4 is not empty, it is the SHA-256 that $1
+# must still have. Each distinct old version is saved once, with the suffix $5; if $5 is empty, none is. $6 is the
+# suffix of the marker for a file that did not exist.
 set -e
 path=$(readlink -f -- "$1") || path=$1
 sum=$(sha256sum <"$2"); old=
 [ ! -e "$path" ] || old=$(sha256sum <"$path")
 if [ "${sum%% *}" != "$3" ]; then
-    echo "what is read back is not what was written" >&2; exit 1
+    echo "the written file has a wrong checksum" >&2; exit 1
 fi
 if [ -n "$4" ] && [ "${old%% *}" != "$4" ]; then
-    echo "it was changed meanwhile" >&2; exit 1
+    echo "the file was changed by another program" >&2; exit 1
 fi
 sync -- "$2" 2>/dev/null || sync
 keep=$path$5 n=1

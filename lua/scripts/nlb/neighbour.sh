@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# $1: the address. 0: a cluster's MAC address, as NLB makes them for unicast, multicast and IGMP multicast.
-# 1: another one, which is printed. 3: none is known, as behind a router.
+# Looks up the address $1 in the neighbour table. Exits with 0 for the MAC address of an NLB cluster (unicast, multicast
+# or IGMP multicast), with 1 for another one, which is printed, and with 3 if there is none, as behind a router.
 mac=$(ip -o neighbour show to "$1" | sed -n 's/.* lladdr \([0-9a-f:]*\).*/\1/p' | head -n 1)
 case $mac in
 '') exit 3 ;;

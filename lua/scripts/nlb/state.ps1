@@ -1,8 +1,8 @@
 # Sets $state to the English name of the node's state. The text of State may be translated, but its NodeStatusCode is
-# not. That counts by its number if it is one of MicrosoftNLB_Node's ("Standard Return Values" of the NLB provider),
-# and otherwise by its name.
+# not. The code is matched by number if MicrosoftNLB_Node documents it ("Standard Return Values" of the NLB provider),
+# and otherwise by name.
 # Follows node.ps1.
-if ($null -eq $node.State) { throw 'the host has no State of an NLB node' }
+if ($null -eq $node.State) { throw 'Windows reports no State of an NLB node' }
 $state = $node.State.NodeStatusCode; $number = 0
 if ($null -eq $state) { $state = $node.State } else { $number = [int]$state }
 $state = "$state"

@@ -5,4 +5,4 @@ elseif (@('Stopped', 'Suspended') -contains $state) { "stopped: $state" }
 elseif ($state -eq 'Converging') { "starting: $state" }
 elseif ($state -eq 'Draining') { "stopping: $state" }
 elseif ($state -eq 'Misconfigured') { "failed: $state" }
-else { throw "the host has no known NodeStatusCode of an NLB node, but $state" }
+else { throw "Windows reports an unknown NodeStatusCode of an NLB node: $state" }

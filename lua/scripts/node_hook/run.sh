@@ -1,8 +1,8 @@
 # shellcheck shell=sh
-# Runs the line $3 when this node gains the group $1, and the line $4 when it loses it; each once. The last digit of $2
-# is 1 for a gain, 2 for a loss and 0 for neither. The other arguments are variables for the line.
-# The line runs in the background, for at most a minute. This script waits a second for it, and exits with 3 if the
-# line that ran last has failed.
+# Runs the command $3 once when this node gains the group $1, and the command $4 once when it loses it. The last digit
+# of $2 is 1 for a gain, 2 for a loss and 0 for neither. The other arguments are environment variables. The command runs
+# in the background, for at most a minute. This script waits a second for it, and exits with 3 if the most recent
+# command has failed.
 state=${BATON_RUNTIME:-/run}/baton-hook-$1 event='' role=''
 [ -d "$state" ] || mkdir -m 700 "$state" || exit 1
 read -r role 2>/dev/null <"$state/role"

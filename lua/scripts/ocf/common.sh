@@ -1,14 +1,14 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2034,SC2154  # follows commands/unit.sh, and another script follows
-# Runs the actions of the OCF agent $3, one at a time. $2 is its environment, as shell code in base64: many agents
-# look for their daemon with `pkill -f`, and would hit any process that has their parameters among its arguments.
-# $4 is the awk program meta_data.awk. $5 is the interval of the monitor, or 0. $6 is a hash of $2.
+# Runs the actions of the OCF agent $3, one at a time. $2 is its environment, as shell code in base64: many agents look
+# for their daemon with `pkill -f`, and would hit any process that has their parameters among its arguments. $4 is the
+# awk program meta_data.awk. $5 is the interval of the monitor action, or 0. $6 is a hash of $2.
 #
 # The files in $state last until the next boot:
 #   lock, action   the lock is held while the action runs
 #   meta           the output of meta_data.awk
-#   result         the last monitor: "CODE BEGAN ENDED PID…" with uptimes, and a line with the reason
-#   mark           "started": it was started or seen running. "idle": it was not, and a stop has run. Otherwise empty
+#   result         the last monitor action: "CODE BEGAN ENDED PID…" with uptimes, and a line with the reason
+#   mark           "started": the resource was started or seen running; "idle": it was not, and a stop has run; or empty
 environment=$2 agent=$3 parser=$4 configured_interval=$5 state=/run/baton-ocf/$1.${6:?}
 MONITOR_STOPPED_EVERY=60 # seconds
 
@@ -30,7 +30,7 @@ read_state() {
     interval=$((configured_interval ? configured_interval : interval ? interval : 10))
 }
 
-# Sets $seconds to the time that a start or stop has. Agents time their own escalation by it.
+# Sets $seconds to the timeout of a start or stop. Agents schedule their own escalation by it.
 read_time_left() { seconds=$((${BATON_SECONDS:-60} > 3 ? ${BATON_SECONDS:-60} - 2 : 1)); }
 
 # format_line ACTION SECONDS INTERVAL [PREFIX]: sets $line to the shell code that runs that action.
@@ -59,14 +59,14 @@ run_action() {
     case $code in 126 | 127) code=5 ;; esac
 }
 
-# Sets $reason to what the last action has said about its failure.
+# Sets $reason to the error message of the last action.
 read_reason() {
     reason='' last=''
     while read -r text || [ -n "$text" ]; do
         case $text in ocf-exit-reason:*) reason=${reason:-${text#*:}} ;; ?*) last=${text#*[0-9][0-9]:[0-9][0-9]:[0-9][0-9] } ;; esac
     done <"$state/output"
     reason=${reason:-$last}
-    [ "$code" != 137 ] || reason="it has not ended in time${reason:+; $reason}"
+    [ "$code" != 137 ] || reason="the action timed out${reason:+; $reason}"
 }
 
 # Reads the agent's meta-data and checks the parameters, unless that has succeeded before.
@@ -101,7 +101,8 @@ save_result() {
 
 set_mark() { mark=$1 && echo "$mark" >"$state/mark"; }
 
-# run_monitor [probe [PREFIX]]. The interval 0 tells the agent that the resource need not run here, and its files may be absent.
+# run_monitor [probe [PREFIX]]: runs the monitor action. An interval of 0 marks it as an OCF probe: the resource need
+# not run on this node, and its files may be absent.
 run_monitor() {
     if [ "$mark:${1:-}" = started: ]; then every=$interval; else every=0; fi
     read_clock
@@ -147,20 +148,20 @@ print_result() {
         flags="$flags expires=$left_seconds"
     fi
     if [ "$code" = 0 ]; then
-        word=running detail='monitor says so'
+        word=running detail='monitor exits with 0'
     elif [ "$code" = 137 ] && [ "$mark" = started ]; then
         word='failed timed_out'
     elif unit_has_processes "$unit"; then
         word=failed
-        [ "$code" != 7 ] || word='failed crashed' detail="monitor says that it does not run, but $left"
+        [ "$code" != 7 ] || word='failed crashed' detail="the monitor action reports that it is not running, but $left"
     elif [ "$mark" = started ]; then
         word=failed
-        [ "$code" != 7 ] || word='stopped crashed' detail='monitor says that it does not run any more'
+        [ "$code" != 7 ] || word='stopped crashed' detail='the monitor action reports that it is no longer running'
     elif [ -n "$problem" ]; then
         word='stopped unready' detail=$problem
     else
         case $code:$mark in
-        7:*) word=stopped detail='monitor says so' ;;
+        7:*) word=stopped detail='monitor exits with 7' ;;
         5:* | *:idle) word='stopped unstarted' ;;
         *) word='failed unstarted' ;;
         esac

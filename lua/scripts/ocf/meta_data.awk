@@ -1,15 +1,15 @@
 # Reads the meta-data of the OCF agent $AGENT. $REASON is the last line of that output. Prints the seconds for
 # start, stop, monitor, the monitor's interval and validate-all; 0 if there are none. A second line says what is wrong
 # with the agent or with the parameters in the environment.
-function attribute(name,    value) {
+function get_attribute(name,    value) {
     if (!match($0, "[ \t\n]" name "[ \t\n]*=[ \t\n]*[\"\047]")) return ""
     value = substr($0, RSTART + RLENGTH)
     return substr(value, 1, index(value, substr($0, RSTART + RLENGTH - 1, 1)) - 1)
 }
-function seconds(text) {
+function parse_seconds(text) {
     return int(0.999 + text * (text ~ /ms/ ? 0.001 : text ~ /m/ ? 60 : text ~ /h/ ? 3600 : text ~ /d/ ? 86400 : 1))
 }
-function distance(a, b,    i, j, cost, best) {
+function edit_distance(a, b,    i, j, cost, best) {
     for (i = 0; i <= length(a); i++) for (j = 0; j <= length(b); j++) {
         best = i && j ? cost[i - 1, j - 1] + (substr(a, i, 1) != substr(b, j, 1)) : i + j
         if (i && cost[i - 1, j] < best) best = cost[i - 1, j] + 1
@@ -20,10 +20,10 @@ function distance(a, b,    i, j, cost, best) {
     }
     return best
 }
-function suggest(typed, choices, otherwise,    choice, least, off, meant) {
+function suggest_name(typed, choices, otherwise,    choice, least, off, meant) {
     least = length(typed) > 5 ? 3 : 2
     for (choice in choices) {
-        off = distance(tolower(typed), tolower(choice))
+        off = edit_distance(tolower(typed), tolower(choice))
         if (off > 1 && length(typed) > 2 && index(choice, typed)) off = 1.5
         if (off < least) { least = off; meant = choice }
     }
@@ -34,7 +34,8 @@ function find_missing_agent(    list, file, files, count) {
     list = "ls " substr(agent, 1, length(agent) - length(type)) " 2>/dev/null"
     RS = "\n"
     while ((list | getline file) > 0) { files[file]; count++ }
-    return "there is no agent " agent (count ? suggest(type, files) : ": install resource-agents, or its own package")
+    return "there is no agent " agent \
+        (count ? suggest_name(type, files) : ": install resource-agents, or its own package")
 }
 function find_pacemaker(    text) {
     if (ENVIRON["BATON_WITHOUT_PACEMAKER"]) return ""
@@ -48,7 +49,7 @@ function find_wrong_parameter(    name, value) {
     for (name in ENVIRON) if (sub(/^OCF_RESKEY_/, "", name)) {
         value = ENVIRON["OCF_RESKEY_" name]
         if (!(name in required) && name !~ /^(OCF_CHECK_LEVEL$|trace_|CRM_meta_)/)
-            return type " has no parameter " name suggest(name, required, "; it has: " substr(names, 3))
+            return type " has no parameter " name suggest_name(name, required, "; it has: " substr(names, 3))
         if (name in options && !index(options[name] ",", " " value ","))
             return "the parameter " name " of " type " must be one of: " substr(options[name], 3)
     }
@@ -59,13 +60,14 @@ BEGIN { RS = "<"; agent = type = ENVIRON["AGENT"]; sub(/.*\//, "", type) }
 /^!--/ { in_comment = 1 }
 in_comment { in_comment = !/-->/; next }
 /^resource-agent[ \t\n]/ { is_valid = 1 }
-/^parameter[ \t\n]/ { name = attribute("name"); required[name] = attribute("required") == 1; names = names ", " name }
-/^content[ \t\n]/ && attribute("default") != "" { required[name] = 0 }
-/^option[ \t\n]/ { options[name] = options[name] ", " attribute("value") }
-/^action[ \t\n]/ && !(attribute("name") in timeout) && attribute("role") !~ /^(Master|Promoted)/ {
-    action = attribute("name")
-    timeout[action] = seconds(attribute("timeout"))
-    if (action == "monitor") interval = seconds(attribute("interval"))
+/^parameter[ \t\n]/ { name = get_attribute("name"); required[name] = get_attribute("required") == 1
+    names = names ", " name }
+/^content[ \t\n]/ && get_attribute("default") != "" { required[name] = 0 }
+/^option[ \t\n]/ { options[name] = options[name] ", " get_attribute("value") }
+/^action[ \t\n]/ && !(get_attribute("name") in timeout) && get_attribute("role") !~ /^(Master|Promoted)/ {
+    action = get_attribute("name")
+    timeout[action] = parse_seconds(get_attribute("timeout"))
+    if (action == "monitor") interval = parse_seconds(get_attribute("interval"))
 }
 END {
     problem = is_valid ? find_pacemaker() : find_missing_agent()

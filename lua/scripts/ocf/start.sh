@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2034,SC2154  # follows common.sh, commands/tag.sh and systemd/journal.sh
-# Runs the agent's start in a transient unit. By the OCF API it ends with 0 only when the resource runs.
+# Runs the agent's start action in a transient unit. By the OCF API it exits with 0 only once the resource runs.
 start_in_unit() {
     line="($line); echo \$? >$state/start-code"
     : >"$state/start-code"
@@ -34,7 +34,7 @@ if [ "$code" != 0 ]; then
     fi
 fi
 if [ "$code" != 0 ]; then
-    # With these codes the agent has refused its parameters, or lacks a program.
+    # These exit codes mean invalid parameters or a missing program, so nothing was started.
     case $code in 2 | 5 | 6) set_mark "$previous_mark" ;; esac
     printf '%s\n' "start exits with $code${reason:+: $reason}" >&2
     exit 1

@@ -1,8 +1,8 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2034,SC2154  # follows common.sh; resource/status.sh sets $may_reuse and $wait_until
-# Prints the state. A monitor may take longer than a status check may, so it runs in the background until its own
-# timeout, and meanwhile the result of the previous one is printed with its age. It has a low priority: on a slow node
-# the monitors of a long list would keep the status check itself from ending.
+# Prints the status line. The monitor action may take longer than a status check may, so it runs in the background with
+# its own timeout, and meanwhile the previous result is printed with its age. It runs at low priority: on a slow node,
+# the monitor actions of many resources would make the status check time out.
 wait_for_lock() {
     read_clock
     flock -w $((${wait_until:=$((now + 3600))} > now ? wait_until - now : 0)) "$@"
@@ -10,7 +10,7 @@ wait_for_lock() {
 
 open_state || { echo 'unknown: OCF agents need root' && exit 0; }
 read_state
-# A stop ends with a monitor, and is followed by a status check.
+# A stop ends with a monitor action, whose result the following status check may reuse.
 if read_result && [ "$left_seconds" -gt 0 ] && { ${may_reuse:-false} || [ "$code:$((now - ended <= 1))" = 7:1 ]; }; then
     print_result
     exit

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh and commands/tag.sh
-# Runs the agent's stop, ends the processes that it has left, and runs the monitor. If the resource was neither started
-# nor seen here, the stop may fail for lack of its files or programs.
+# Runs the agent's stop action, terminates any remaining processes, and runs the monitor action. If the resource was
+# never started or seen on this node, the stop is allowed to fail for lack of its files or programs.
 ! unit_has_processes "$stop_unit" || systemctl stop -- "$stop_unit"
 if [ ! -s "$state/result" ] && is_starting; then systemctl stop -- "$unit"; fi
 lock_agent stop

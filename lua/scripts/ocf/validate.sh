@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh
-# For preflight. Exits with 3 if the meta-data refuse the resource. Exits with 4 if validate-all does, and then prints
-# its reason and its output. OCF_CHECK_LEVEL=10 asks for the checks of this host too (OCF 1.1, "Check Levels").
+# For preflight. Exits with 3 if the parameters don't match the agent's meta-data. Exits with 4, and prints the reason
+# and the output, if validate-all fails. OCF_CHECK_LEVEL=10 includes the host's checks (OCF 1.1, "Check Levels").
 command -v flock >/dev/null || { echo 'flock (util-linux) is not installed' >&2 && exit 1; }
 lock_agent validate-all
 [ -z "$problem" ] || { printf '%s\n' "$problem" && exit 3; }

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# 0: it runs, 3: it is stopped, 9: that can't be told.
-look() {
+# Returns 0 if the Postfix instance with the configuration directory $1 runs, 3 if it is stopped, and 9 if unknown.
+check_master() {
     { read -r queue; read -r daemons; } <<END
 $(postconf -c "$1" -h queue_directory daemon_directory 2>/dev/null)
 END
@@ -9,4 +9,4 @@ END
     pid=$(tr -cd 0-9 2>/dev/null <"$queue/pid/master.pid")
     [ -n "$pid" ] && [ -d "/proc/$pid" ] || return 9
 }
-look "$1"
+check_master "$1"

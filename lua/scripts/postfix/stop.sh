@@ -1,5 +1,4 @@
 # shellcheck shell=sh
-# What is dead already is fine; what can't be stopped in order is aborted.
-# Follows look.sh.
+# Stops Postfix unless it is stopped already, and aborts it if the orderly stop fails. Follows status.sh.
 [ $? -ne 3 ] || exit 0
 postfix -c "$1" stop || postfix -c "$1" abort

@@ -5,12 +5,12 @@ if ! command -v systemctl >/dev/null; then
     [ -e "$1" ] && echo enabled && exit 3
     exit 0
 fi
-said=$(systemctl is-enabled "$1" 2>&1)
-echo "$said"
-case $said in
+output=$(systemctl is-enabled "$1" 2>&1)
+echo "$output"
+case $output in
 enabled | enabled-runtime | alias) exit 3 ;;
 disabled | static | indirect | masked | masked-runtime | linked | generated) exit 0 ;;
 *"No such file"*) exit 0 ;;
 esac
-echo "$said" >&2
+echo "$output" >&2
 exit 1

@@ -1,15 +1,14 @@
 # shellcheck shell=sh
-# Runs a script as the first user other than root who owns a component of a path.
-# $1: the script, $2: the path, and so on: as they come.
+# Runs the script $1, with the other arguments, as the first non-root user who owns a component of the path $2.
 script=$1
 shift
 cd /
-owners() {
+list_owners() {
     set -f
     IFS=/
     at=
-    for way in "$1" "$(readlink -f -- "$1")"; do
-        for name in $way; do
+    for path in "$1" "$(readlink -f -- "$1")"; do
+        for name in $path; do
             [ -z "$name" ] || { at=$at/$name && set -- "$@" "$at"; }
         done
         at=
@@ -18,7 +17,7 @@ owners() {
     stat -c %u:%g -- "$@" 2>/dev/null
 }
 if [ "$(id -u)" = 0 ]; then
-    for other in $(owners "$1"); do
+    for other in $(list_owners "$1"); do
         [ "${other%:*}" = 0 ] ||
             exec setpriv --reuid "${other%:*}" --regid "${other#*:}" --clear-groups sh -c "$script" sh "$@"
     done

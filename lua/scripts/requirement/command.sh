@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Runs the line $1 for at most $2 seconds. A program that is missing or hangs has failed too.
+# Runs the command $1 for at most $2 seconds. A missing or hanging program also counts as a failure.
 timeout -s KILL "$2" sh -c "$1" </dev/null >&2
 code=$?
 [ $code != 137 ] || echo "no answer within $2 s" >&2

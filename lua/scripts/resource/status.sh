@@ -1,10 +1,9 @@
 # shellcheck shell=sh
-# Runs all status checks of a group. The last digit of $1 is 1 if a check may repeat an earlier result.
-# The other arguments are commands, each preceded by the number of its words.
-# Each line that the command number N prints, also on stderr, is printed as "N LINE". A command that fails is
-# followed by "N exit CODE".
+# Runs all status checks of a group. The last digit of $1 is 1 if a check may reuse a cached result. The other arguments
+# are commands, each preceded by the number of its arguments. Each line of output (stdout or stderr) of command number N
+# is printed as "N LINE". A command that fails is followed by "N exit CODE".
 
-# Runs the first $1 of the other arguments. A script for sh is evaluated, which saves starting a shell.
+# Runs the command that consists of the next $1 arguments. An `sh -c` script is evaluated, to save starting a shell.
 run_command() {
     words='' i=1
     while [ "$i" -le "$1" ]; do words="$words \"\${$((i += 1))}\""; done
@@ -19,7 +18,7 @@ run_command() {
 {
     case $1 in *1) may_reuse=true ;; *) may_reuse=false ;; esac
     IFS=. read -r now _ </proc/uptime
-    wait_until=$((now + (${status_timeout%.*} + 2) / 2)) # until then a check may wait for a program in the background
+    wait_until=$((now + (${status_timeout%.*} + 2) / 2)) # the uptime until which a check may wait for a background job
 }
 shift
 item=0

@@ -1,4 +1,4 @@
-# As lacks.sh.
+# Prints the first entry of the folder $args[1], up to two levels deep, that is missing on the share $args[0].
 $share = $args[0]
 $other = $args[1]
 try { $all = @([IO.Directory]::GetFileSystemEntries($other)) } catch [IO.DirectoryNotFoundException] { exit 0 }

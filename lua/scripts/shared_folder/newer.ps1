@@ -1,9 +1,10 @@
-# As newer.sh.
+# Prints up to 200 files below $args[0] that are newer than those of the same names below $args[1], and differ from
+# them. $args[2] is a top-level name that is skipped.
 $share = ($args[0]).TrimEnd('\'); $own = ($args[1]).TrimEnd('\'); $skip = $args[2], 'System Volume Information', '$RECYCLE.BIN'
 function Get-LongPath($path) { if ($path.StartsWith('\\')) { '\\?\UNC\' + $path.Substring(2) } else { "\\?\$path" } }
 if ([IO.Directory]::Exists("$(Get-LongPath $share)\")) { $share = Get-LongPath $share; $own = Get-LongPath $own }
 $hash = New-Object Security.Cryptography.SHA256CryptoServiceProvider
-function Get-Sum($path) {
+function Get-FileSha256($path) {
     $stream = [IO.File]::Open($path, 'Open', 'Read', 'ReadWrite, Delete')
     try { [BitConverter]::ToString($hash.ComputeHash($stream)) } finally { $stream.Close() }
 }
@@ -19,8 +20,9 @@ while ($folders.Count -gt 0) {
         if ($one -is [IO.DirectoryInfo]) {
             if ([IO.Directory]::Exists("$own\$name")) { $folders.Enqueue("$name\") }
         } elseif ([IO.File]::Exists("$own\$name") -and $one.LastWriteTimeUtc -gt [IO.File]::GetLastWriteTimeUtc("$own\$name")) {
-            # A file that can't be read is in use.
-            try { if ((Get-Sum "$share\$name") -eq (Get-Sum "$own\$name")) { continue } } catch [IO.IOException] { }
+            # A file that can't be read is in use, and counts as different.
+            try { if ((Get-FileSha256 "$share\$name") -eq (Get-FileSha256 "$own\$name")) { continue } }
+            catch [IO.IOException] { }
             $name
             if (++$count -ge 200) { exit 0 }
         }

@@ -1,5 +1,5 @@
-# Writes the file that says which migration uses the share.
-# Moved to its place it is there as a whole at once; one that is there already stays.
+# Writes the claim file, which records the migration that uses the share. The rename makes the write atomic, and keeps
+# an existing claim. If $args[2] is empty, this only tests that the share is writable.
 $share = $args[0]
 $sign = [IO.Path]::Combine($share, $args[1])
 $who = $args[2]

@@ -1,4 +1,4 @@
-# As waits.sh.
+# Prints the first file in the queue $args[1] of the share $args[0] that predates the first copy, and exits with 3.
 $share = $args[0]
 $below = '\' + $args[1] + '\?*'
 $others = [IO.Path]::Combine($share, '.baton-others')

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# $2: the folder of mail that waits to be sent. What others had in it when the first copy came.
+# Prints the first file in the queue directory $2 of the share $1 that predates the first copy, and exits with 3.
 cd -- "$1" || exit 1
 [ -s .baton-others ] || exit 0
 grep -zi "^$2/." .baton-others | xargs -0r sh -c 'for path; do

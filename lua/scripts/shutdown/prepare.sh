@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Leaves the transient unit $1, which runs the script $2 when the machine shuts down. If the script succeeds, the unit
-# creates the file "stopped", and keeps sshd and the network up until status.sh has seen it, for at most 10 s.
-# It also disarms the watcher of self-fencing, whose state is in $3.
+# Creates the transient unit $1, which runs the script $2 when the machine shuts down. If the script succeeds, the unit
+# creates the file "stopped", and keeps sshd and the network up until status.sh has seen it, for at most 10 s. It also
+# disarms the self-fencing watcher, whose state is in $3.
 # shellcheck disable=SC3013,SC3067  # dash, bash and BusyBox have -ef and -O
 [ -O /run/systemd/system ] && [ /proc/self/ns/net -ef /proc/1/ns/net ] && read -r init </proc/1/comm || exit 0
 case $init in systemd | init) ;; *) exit 0 ;; esac
@@ -24,7 +24,7 @@ for _ in $(seq 100); do
     sleep 0.1
 done
 END
-# A stop job runs before those of the units in After=. This login lives in a scope of its own.
+# A unit stops before the units in its After=. This login session has its own scope, which is listed too.
 after='ssh.service sshd.service network.target network-online.target remote-fs.target dbus.service'
 after="$after systemd-logind.service systemd-user-sessions.service"
 after="$after $(sed -n 's,^.*/\(session-[^/]*\.scope\)$,\1,p' /proc/self/cgroup | head -n 1)"

@@ -1,16 +1,16 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows stop_list/run.sh; stop_list.lua defines $timeout_N
-# The stop list at a shutdown. It halts at a resource that is not proven stopped, so that a disk is never unmounted
-# under a running process. Exits with 0 only if all are stopped and the share is synced.
+# Runs the stop list at a shutdown. It halts at a resource that is not proven stopped, so that a disk is never unmounted
+# under a running process. Exits with 0 only if all resources are stopped and the share is synced.
 
 read_clock() { IFS=. read -r now _ </proc/uptime; }
 
-# stop_within VERB NUMBER SECONDS: repeats that command until the resource is stopped, or the time is over.
+# stop_within VERB NUMBER SECONDS: repeats that command until the resource is stopped, or the timeout expires.
 stop_within() {
     read_clock
     end=$((now + $3))
     export BATON_SECONDS="$3" # as node.sh does
-    until try "$1" "$2"; do
+    until try_stop "$1" "$2"; do
         read_clock
         [ "$now" -le $end ] || return 1
         sleep 0.2

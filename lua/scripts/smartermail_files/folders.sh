@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# $1: a folder of the service's. Folders of the system are on each Linux server, and no place for mail, but for those
-# that belong to the service's own user.
+# Prints those of the paths $2 … that are directories which may contain mail. System directories exist on every server,
+# and are skipped unless they belong to the owner of the service's folder $1.
 owner=$(stat -Lc %u -- "$1") || exit 1
 shift
 for path; do

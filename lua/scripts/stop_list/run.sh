@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # stop_list.lua defines $resources, $disks, $others, $proofs, $ports and their functions
-# Runs the stage $1 of the guardian or the watcher. Exits with 0 only if the result is proven. The caller has the
-# deadlines, so no loop here has one.
+# Runs the stage $1 of the stop list for the guardian or the watcher. Exits with 0 only if the result is proven. The
+# caller enforces the deadlines, so the loops here have no timeout.
 
-# True if the last status line of the resource number $1 says "stopped". Sets $last to that line.
+# True if the last status line of resource number $1 is "stopped". Sets $last to that line.
 is_stopped() {
     last='its status command has failed'
     output=$("status_$1") || return 1
@@ -16,8 +16,9 @@ is_stopped() {
     [ "${last%%[ :]*}" = stopped ]
 }
 
-# try VERB NUMBER: runs that command of the resource. If it fails, only a status in $proofs proves a stop.
-try() {
+# try_stop VERB NUMBER: runs the resource's stop or kill command, and succeeds if the resource is then stopped. After a
+# failed command, the status counts as proof only for the resources in $proofs.
+try_stop() {
     "$1_$2"
     code=$?
     is_stopped "$2" || return 1
@@ -25,9 +26,9 @@ try() {
     case "$code: $proofs " in 0:* | *" $2 "*) ;; *) return 1 ;; esac
 }
 
-# repeat VERB NUMBER: runs that command of the resource until the resource is stopped.
-repeat() {
-    until try "$1" "$2"; do
+# repeat_stop VERB NUMBER: repeats the resource's stop or kill command until the resource is stopped.
+repeat_stop() {
+    until try_stop "$1" "$2"; do
         eval "name=\$name_$2"
         [ "$reported" = "$name: $last" ] || printf '%s\n' "$name: $last" >&2
         reported="$name: $last"
@@ -35,7 +36,8 @@ repeat() {
     done
 }
 
-# A service that was restarted outside its unit shows only by its port. It is not killed, but the stop is not proven.
+# Fails if a process still listens on a port of the resources, such as a service that was restarted outside its unit.
+# That process is not killed, but the stop is not proven.
 check_ports() {
     for port in $ports; do
         case $("$port") in
@@ -57,16 +59,16 @@ stop)
     check_ports
     ;;
 kill)
-    # In parallel, so that a resource that hangs does not keep another one alive.
+    # Kill in parallel, so that a hanging resource does not delay the others.
     pids=
     for number in $others; do
-        repeat kill "$number" &
+        repeat_stop kill "$number" &
         pids="$pids $!"
     done
     for pid in $pids; do wait "$pid" || exit; done
     check_ports
     # A disk is never unmounted under a running process.
-    for number in $disks; do repeat stop "$number"; done
+    for number in $disks; do repeat_stop stop "$number"; done
     ;;
 sync) sync_share ;;
 ports) check_ports ;;

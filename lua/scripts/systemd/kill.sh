@@ -9,5 +9,5 @@ kill_unit() {
 }
 each=kill_unit
 read_state "$1"
-# The stop job may have begun its next command.
+# Kill again: the stop job may have begun its next command.
 read_state "$1"

@@ -1,8 +1,8 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154,SC2086,SC2034,SC2317  # follows state.sh and journal.sh; $needed is a list
-# Starts the unit $1 and prints its state. If this script is ended, the job goes on in systemd.
+# Starts the unit $1 and prints its state. If this script is killed, the job continues in systemd.
 
-# Baton spaces its starts itself. systemd's limit could bar them for hours after the cause of the failures is gone.
+# Resets systemd's start limit, which could block starts for hours after the cause is fixed. Baton has its own back-off.
 reset_start_limit() {
     case $unit_state:$unit_detail in
     'stopped:failed (start-limit-hit)') ;;

@@ -11,7 +11,7 @@ PROPERTIES=$PROPERTIES,ConditionResult,ConditionTimestampMonotonic,MainPID,Bound
 PROPERTIES=$PROPERTIES,ExecMainStatus,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
 PROPERTIES=$PROPERTIES,ExecStopPost,RequiredBy,RequisiteOf,Upholds,BindsTo
 
-# What systemd forgets about a unit is kept here until the next boot. A peer without root owns /run/baton.
+# Facts that systemd forgets about a unit are stored here until the next boot. A batond without root owns /run/baton.
 NOTES=/run/baton-units
 [ -w /run ] || NOTES=/run/baton/units
 
@@ -19,24 +19,24 @@ NOTES=/run/baton-units
 write_note() { { mkdir -p $NOTES && printf '%s\n' "$2" >"$NOTES/$1"; } 2>/dev/null; }
 
 # Sets $value to the property $1 of the unit in $properties.
-get() {
+get_property() {
     case $properties in
     *"$NL$1="*) value=${properties#*"$NL$1="} value=${value%%"$NL"*} ;;
     *) value= ;;
     esac
 }
 
-# As get, for a list of units. systemctl quotes a name that has a backslash, such as db@shop\x2d1.service.
+# Like get_property, for a list of units. systemctl quotes a name with a backslash, such as db@shop\x2d1.service.
 get_units() {
-    get "$1"
+    get_property "$1"
     case $value in *\"*) value=$(printf '%s\n' "$value" | sed 's/"//g; s/\\\\/\\/g') || exit 1 ;; esac
 }
 
 # Raises $start_timeout and $stop_timeout to those of this unit. systemd prints them as "1min 30s".
 read_timeouts() {
     for key in Start Stop; do
-        get "Timeout${key}USec"
-        [ -n "$value" ] || get TimeoutUSec
+        get_property "Timeout${key}USec"
+        [ -n "$value" ] || get_property TimeoutUSec
         seconds=0
         for word in $value; do
             case $word in
@@ -55,28 +55,29 @@ read_timeouts() {
 # True if a command has failed after the unit's last start had succeeded, and it was not the main process. The ExecStop
 # of a forking unit may be killed together with its daemon.
 has_failed_after_start() {
-    get Result
+    get_property Result
     case $type:$value in *:exit-code) ;; forking:* | *:success) return 1 ;; esac
-    get InactiveExitTimestampMonotonic && began=$value
-    get ActiveEnterTimestampMonotonic && [ "$value" -ge "$began" ] && get ExecMainStatus && [ "$value" = 0 ]
+    get_property InactiveExitTimestampMonotonic && began=$value
+    get_property ActiveEnterTimestampMonotonic && [ "$value" -ge "$began" ] &&
+        get_property ExecMainStatus && [ "$value" = 0 ]
 }
 
-# True if the unit's effect is no process, and the command that should undo the effect has failed. Other units are
-# proven stopped by their empty cgroup: their ExecStop also fails after every crash.
+# True if the unit has RemainAfterExit=yes and its stop command has failed, so that its effect may remain. Other units
+# are proven stopped by their empty cgroup, since their ExecStop also fails after every crash.
 has_failed_to_stop() {
     case $properties in *"${NL}RemainAfterExit=yes$NL"*) ;; *) return 1 ;; esac
     IFS=$NL
     for line in $properties; do
         case $type:$line in
         *:ExecStop=*) ;;
-        # Beside an ExecStop, it only cleans up.
-        oneshot:ExecStopPost=*) get ExecStop && [ -n "$value" ] && continue ;;
+        # If the unit also has an ExecStop, ExecStopPost only cleans up.
+        oneshot:ExecStopPost=*) get_property ExecStop && [ -n "$value" ] && continue ;;
         *) continue ;;
         esac
         case $type:$line in
         *'ignore_errors=no'*'code=exited ; status='[1-9]* | oneshot:*'code=killed'*) unset IFS && return 0 ;;
         *'code=exited'*) ;;
-        # It was killed, or a daemon-reload has erased its result.
+        # The command was killed, or a daemon-reload has erased its result.
         *) has_failed_after_start && unset IFS && return 0 ;;
         esac
     done
@@ -87,19 +88,19 @@ has_failed_to_stop() {
 # read_unit UNIT: sets $unit_state and $unit_detail for that unit alone.
 read_unit() {
     properties=$NL$(systemctl show -p "$PROPERTIES" -- "$1")$NL || exit 1
-    get Id && id=$value
+    get_property Id && id=$value
     # `systemctl disable` removes an alias, and leaves the unit running.
     case $id in '' | "$1" | "$1".service) ;; *) write_note "$1.alias" "$id" ;; esac
-    if [ -e "$NOTES/$1.alias" ] && get LoadState && [ "$value" != loaded ]; then
+    if [ -e "$NOTES/$1.alias" ] && get_property LoadState && [ "$value" != loaded ]; then
         read -r id <"$NOTES/$1.alias" && properties=$NL$(systemctl show -p "$PROPERTIES" -- "$id")$NL || exit 1
     fi
-    get Type && type=$value
-    get SubState && sub=$value
-    get Job && job=$value
-    get Slice && slice=$value
-    get ControlGroup && find_cgroup "$id" "${slice:-system.slice}" "$value"
+    get_property Type && type=$value
+    get_property SubState && sub=$value
+    get_property Job && job=$value
+    get_property Slice && slice=$value
+    get_property ControlGroup && find_cgroup "$id" "${slice:-system.slice}" "$value"
     read_timeouts
-    get ActiveState
+    get_property ActiveState
     unit_detail="$value ($sub)"
     case $value in active | inactive) [ ! -e "$NOTES/$id.stuck" ] || rm -f "$NOTES/$id.stuck" ;; esac
     case $value:$job in
@@ -109,7 +110,7 @@ read_unit() {
     inactive:?* | failed:?*) unit_state=starting unit_detail="job $job waits in the queue of systemd" ;;
     inactive: | failed:)
         unit_state=stopped unit_detail=$value
-        [ "$value" = inactive ] || { get Result && unit_detail="failed ($value)"; }
+        [ "$value" = inactive ] || { get_property Result && unit_detail="failed ($value)"; }
         if has_processes; then
             unit_state=failed unit_detail="$unit_detail, but $left"
         elif [ "$unit_detail" != inactive ] && { [ -e "$NOTES/$id.stuck" ] || has_failed_to_stop; }; then
@@ -125,7 +126,7 @@ read_unit() {
 
 # Adds the unit that was read last to $watch, or clears $watchable. Mounts and sockets change without a process.
 add_watch() {
-    get MainPID
+    get_property MainPID
     case $id:$unit_state:$job in
     *.service:running:) [ -h "/run/systemd/units/invocation:$id" ] || watchable= ;;
     *.service:stopped: | *.target:running: | *.target:stopped:) ;;
@@ -142,8 +143,8 @@ get_wanted() {
     for key in Wants Requires Upholds BindsTo; do get_units $key && wanted="$wanted $value"; done
 }
 
-# True if only the units in $seen want the service $1, and either systemd stops it after them, or it is needed and has
-# lost its PartOf= because its file was removed or masked while it ran.
+# True if the service $1 is wanted only by the units in $seen, and either systemd stops it with them, or it is needed
+# and has lost its PartOf= because its file was removed or masked while it ran.
 is_implied_member() {
     case $1 in *.service) ;; *) return 1 ;; esac
     shown=$(systemctl show -p StopWhenUnneeded,LoadState,ActiveState,WantedBy,RequiredBy,BoundBy -- "$1") || exit 1
@@ -162,7 +163,7 @@ is_implied_member() {
 }
 
 # Adds the members and triggers of the unit that was read last to $others.
-add_others() {
+add_members() {
     for key in ConsistsOf BoundBy PropagatesStopTo TriggeredBy Triggers; do
         get_units $key
         for word in $value; do
@@ -180,16 +181,16 @@ add_others() {
     done
 }
 
-# True if the member that was read last is inactive for a good reason.
+# True if the member that was read last is inactive because it is a oneshot unit, or its start condition is false.
 may_be_inactive() {
     [ "$unit_detail" = inactive ] || return 1
     [ "$type" != oneshot ] || return 0
-    get ConditionResult && [ "$value" = no ] && get ConditionTimestampMonotonic && [ "$value" != 0 ]
+    get_property ConditionResult && [ "$value" = no ] && get_property ConditionTimestampMonotonic && [ "$value" != 0 ]
 }
 
-# Lets the member that was read last change $state. A unit with a process of its own runs whatever its members do.
+# Merges the state of the member read last into $state. A unit with its own process runs, whatever its members do.
 merge_member() {
-    case " $needed " in *" $id "*) get NRestarts && restarts=$((restarts + ${value:-0})) ;; esac
+    case " $needed " in *" $id "*) get_property NRestarts && restarts=$((restarts + ${value:-0})) ;; esac
     case $state:$unit_state in
     stopped:stopped | failed:* | *ing:running | st*ing:*) return ;;
     stopped:running) state=failed ;;
@@ -209,11 +210,11 @@ read_state() {
     start_timeout=0 stop_timeout=0 present='' others='' needed='' unready='' watch='' watchable=yes
     read_unit "$1"
     state=$unit_state detail=$unit_detail seen=$id
-    get NRestarts && restarts=${value:-0}
-    get LoadState
+    get_property NRestarts && restarts=${value:-0}
+    get_property LoadState
     [ "$value" = loaded ] || [ "$state" != stopped ] || unready=' unready' detail="the unit $id is $value"
     case $id:$sub in *.target:* | *:exited) get_wanted && needed=$wanted ;; esac
-    while ${each:-:}; add_others; [ -n "$others" ]; do
+    while ${each:-:}; add_members; [ -n "$others" ]; do
         others=${others# }
         next=${others%% *}
         others=${others#"$next"}

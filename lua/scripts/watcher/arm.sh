@@ -1,8 +1,8 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh
-# Starts the watcher, or gives the running one a newer grant. $2 to $5 are as of watch.sh, $6 is the prefix of the units'
-# names, $7 the share, $8 watch.sh itself, and $9 timer.pl. A trial grant has 16 digits, and gets its directory but no
-# watcher.
+# Starts the self-fencing watcher, or gives the running one a newer grant. $2 to $5 are as in watch.sh, $6 is the prefix
+# of the unit names, $7 the share, $8 the text of watch.sh, and $9 that of timer.pl. A trial grant has 16 digits, and
+# gets its directory but no watcher.
 directory=$2 grant=$3 unit=$6-watcher share=$7 timer=${9-}
 
 check_node() {
@@ -15,7 +15,7 @@ check_node() {
     done
 }
 
-# Sets $server to the address of the file server.
+# Checks that the share is mounted from another machine, and sets $server to the address of the file server.
 check_share() {
     mount=$(timeout -s KILL 5 findmnt -n -o FSTYPE,OPTIONS -T "$share/.") || fail "$share is missing, or hangs"
     mount=${mount##*"
@@ -27,10 +27,10 @@ check_share() {
     server=${mount##*,addr=}
     server=${server%%,*}
     case $(ip route get "$server" 2>&1) in local*) fail 'the node itself serves the share' ;; esac
-    [ "$server" != "${SSH_CONNECTION%% *}" ] || fail "the controller's machine serves the share"
+    [ "$server" != "${SSH_CONNECTION%% *}" ] || fail "the share's file server is the controller's own machine"
 }
 
-# No watcher runs, so no older grant is held.
+# Creates the grant's directory on the share, and removes older grants. No watcher is running, so none of them is held.
 # shellcheck disable=SC2016  # for the inner shell
 create_grant() {
     timeout -s KILL 5 sh -ec '
@@ -74,7 +74,7 @@ mkdir -p "$state" && exec 9<"$state" && flock 9 || exit
 if ! read_grant; then
     check_share 9<&- && create_grant 9<&- && start_watcher "$@"
 elif [ "$grant" -gt "$held" ]; then
-    # Also during an orderly stop: with the new grant the controller keeps that from ending in a reset.
+    # This also applies during an orderly stop: the new grant lets the controller renew the lease, and avoid a reset.
     write_state grant "$grant"
 fi
-report
+print_report

@@ -1,12 +1,12 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2034  # for the script that follows
-# Comes before watch.sh, arm.sh and disarm.sh. $1 is the group. The state of its watcher is in $state:
+# Precedes watch.sh, arm.sh and disarm.sh. $1 is the group. The state of its watcher is in these files in $state:
 #
-#   grant       the number of the grant. The machine is reset if the watcher ends while this file exists
-#   controller  the last stamp that the controller has echoed; see renew_lease in node.sh
-#   share       the time before the last mkdir that has succeeded
-#   stopping    the node has stopped the resources by itself, or is doing so. node.sh admits no start
-#   barred      when it began with that, in milliseconds. node.sh admits no start that was sent earlier
+#   grant       the number of the grant. The machine is reset if the watcher exits while this file exists
+#   controller  the last timestamp that the controller has echoed; see renew_lease in node.sh
+#   share       the time just before the last successful mkdir on the share
+#   stopping    the node has stopped the resources by itself, or is doing so; node.sh refuses starts
+#   barred      when that stop began, in milliseconds; node.sh refuses starts that were sent earlier
 group=$1 state=/run/baton-watcher/$1
 
 # Sets $now to the uptime in hundredths of a second.
@@ -23,7 +23,7 @@ read_grant() { held=0 && { read -r held <"$state/grant"; } 2>/dev/null; }
 
 # Prints "none", or "armed|stopping GRANT STAMP AGE". AGE is the seconds since the share has renewed the lease. A stamp
 # has 16 digits, because a restricted key accepts any number of that length.
-report() {
+print_report() {
     read_grant || { echo none && return; }
     read -r renewed <"$state/share"
     read_clock
@@ -31,8 +31,8 @@ report() {
     echo "$word $held $((1000000000000000 + now)) $(((now - renewed) / 100))"
 }
 
-# In a container or a bare network namespace, sysrq would reset the host. The first number is PROC_PID_INIT_INO, and
-# only the initial network namespace has the global settings.
+# True unless this is a container or a separate network namespace, where sysrq would reset the host. The first number is
+# PROC_PID_INIT_INO, and only the initial network namespace has the global sysctls.
 # shellcheck disable=SC3013  # dash, bash and BusyBox have -ef
 has_own_kernel() {
     [ "$(readlink /proc/self/ns/pid)" = 'pid:[4026531836]' ] && [ -e /proc/sys/net/core/netdev_max_backlog ] &&

@@ -14,4 +14,4 @@ if [ -d "$state" ]; then
         rm -f "$state/grant"
     fi
 fi
-report
+print_report

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Runs on a standby. $1 is "revoke", "drill" or "confirm", $2 the other node's directory on the share, and $3 the number
-# of this attempt, which is above that of each grant. $4 has the grants that the node may hold, without separators.
+# Revokes another node's grants on the share. $1 is "revoke", "drill" or "confirm", $2 that node's directory, $3 the
+# number of this attempt, which is above all grants, and $4 the grants that the node may hold, without separators.
 verb=$1 attempt=$3 rest=$4 grants='' found=''
 
 fail() {
@@ -8,9 +8,9 @@ fail() {
     exit 1
 }
 
-# Replaces the directory `alive` by a file. It is not renamed, because NFS handles survive that. A tombstone that exists
-# is written to, so that the answer is the file server's and not that of a cache.
-revoke() (
+# Replaces the directory `alive` by a file, the tombstone. A rename would not do, because NFS handles survive it. An
+# existing tombstone is written to, so that the answer comes from the file server and not from a cache.
+revoke_grant() (
     parent=$PWD
     mkdir -p "$1" && cd -P "./$1" && [ "$PWD" = "$parent/$1" ] || exit
     [ "$verb" != drill ] || mkdir -p drill || exit # The watcher then skips its orderly stop.
@@ -31,15 +31,15 @@ while [ -n "$rest" ]; do
 done
 [ -n "$found" ] && cd -P -- "$2" || fail "the grant is not in $2: is the same share mounted on all nodes?"
 if [ "$1" = confirm ]; then
-    # A file server that has crashed may have forgotten the removal, and then also the marker.
+    # A crash of the file server may have lost the removal, in which case the attempt's marker is lost too.
     for grant in $grants; do
         mktemp -d "$grant/attempt-$attempt/XXXXXX" >/dev/null && [ -f "$grant/alive" ] || exit 3
     done
 else
-    # A journal that was restored from a backup does not know all grants.
+    # Also revoke older grants on the share: a journal that was restored from a backup may lack some.
     for grant in ?????????????????; do
         case $grants in *"$grant"*) ;; *) ! [ "$grant" -lt "$attempt" ] 2>/dev/null || grants="$grants $grant" ;; esac
     done
-    for grant in $grants; do revoke "$grant" || exit 1; done
+    for grant in $grants; do revoke_grant "$grant" || exit 1; done
 fi
 echo "done $attempt"

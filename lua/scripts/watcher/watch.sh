@@ -1,12 +1,12 @@
 # shellcheck shell=sh
 # shellcheck disable=SC2154  # follows common.sh
-# Keeps the lease, and prints its end for timer.pl. The arguments are the group, the node's directory on the share, the
-# first grant, the lease and the interval of the watchdog in seconds, and the script of shutdown.lua.
+# Renews the lease, and prints its end for timer.pl. The arguments are the group, the node's directory on the share, the
+# first grant, the lease and the watchdog interval in seconds, and the stop script of shutdown.lua.
 directory=$2 lease=$(($4 * 100)) tick=$(($5 * 25)) stop_list=$6
 
-pause() { sleep "$(($1 / 100)).$(($1 / 10 % 10))$(($1 % 10))"; } # hundredths of a second
+sleep_centiseconds() { sleep "$(($1 / 100)).$(($1 / 10 % 10))$(($1 % 10))"; }
 
-# Sets $left to what remains of the lease. It lasts from the newest renewal, $since.
+# Sets $since to the time of the newest renewal, and $left to the remaining time of the lease.
 read_lease() {
     for source in controller share; do
         read -r stamp <"$state/$source" && [ "$stamp" -gt "$since" ] && since=$stamp
@@ -15,7 +15,7 @@ read_lease() {
     left=$((since + lease - now))
 }
 
-# True while a request of the controller changes something; see record_operation in node.sh.
+# True while a request of the controller is changing something on this node; see record_operation in node.sh.
 has_request() {
     for record in "/run/baton-node-0/$group"@*; do
         [ -s "$record" ] && IFS=: read -r pid _ <"$record" && [ -e "/proc/${pid:-none}" ] && return
@@ -23,34 +23,36 @@ has_request() {
     return 1
 }
 
-# Fails if the controller has replaced the grant $1 meanwhile.
-bar_starts() (
+# Makes node.sh refuse starts. Fails if the controller has replaced the grant $1 in the meantime.
+block_starts() (
     exec 9<"$state" && flock 9 && read_grant && [ "$held" = "$1" ] && : >"$state/stopping" &&
         read_clock && write_state barred "${now}0"
 )
 
-# stop_resources COMMAND…: a start that was admitted before the bar may outlast the command, which then proves nothing.
+# stop_resources COMMAND…: runs the stop command and the sync. Fails if a request was in progress, because a start that
+# was admitted earlier may outlast the stop.
 stop_resources() {
     has_request
     was_idle=$?
     "$@" && [ $was_idle = 1 ] && sh "$stop_list" sync
 }
 
-# The lease runs on meanwhile, so half of what remains is kept for the kill and the sync. If those do not succeed and
-# the controller has replaced the grant $1, the stop is left to the controller.
+# Stops the resources and disarms the watcher. Half of the remaining lease is reserved for the kill and the sync. If
+# those fail and the controller has replaced the grant $1, the stop is left to the controller.
 stop_and_disarm() {
     echo "the grant is revoked: stopping the resources of $group"
     read_lease
     stop_resources timeout -s KILL "$((left / 200)).$((left / 20 % 10))1" sh "$stop_list" stop ||
         until stop_resources sh "$stop_list" kill; do
-            pause 20
+            sleep_centiseconds 20
             read_grant && [ "$held" = "$1" ] || { rm -f "$state/stopping" && return; }
         done
     flock "$state" rm -f "$state/grant" # arm.sh must not write it again after this.
 }
 
-# Only this process touches the share, so only it can hang. The file server answers each mkdir itself; a stat may come
-# from a cache. Nothing is created with -p, which would succeed in the mount point of a missing share.
+# Renews the lease by creating directories on the share. Only this process touches the share, so only it can hang. The
+# file server answers each mkdir itself, whereas a stat may be cached. mkdir -p is avoided, because it would succeed in
+# the mount point of a missing share.
 renew_on_share() {
     last=
     while read_clock && read_grant; do
@@ -59,11 +61,11 @@ renew_on_share() {
             write_state share "$now"
             [ -z "$last" ] || rmdir "$last"
             last=$alive/$now
-        elif [ -f "$alive" ] && [ ! -d "$directory/$held/drill" ] && bar_starts "$held"; then
+        elif [ -f "$alive" ] && [ ! -d "$directory/$held/drill" ] && block_starts "$held"; then
             stop_and_disarm "$held" 2>&1
             return
         fi
-        pause $((lease / 5))
+        sleep_centiseconds $((lease / 5))
     done 2>/dev/null
 }
 
@@ -78,10 +80,10 @@ renewal=none
 while [ -e "$state/grant" ]; do
     read_lease
     echo $((since + lease)) >&3
-    if [ ! -e "/proc/$renewal" ]; then # A shell ends when it can't fork.
+    if [ ! -e "/proc/$renewal" ]; then # Restart the renewal process: a shell exits when it can't fork.
         renew_on_share 3>&- &
         renewal=$!
     fi
-    pause $((left < 2 * tick ? 10 : tick)) # A last-minute renewal must reach the timer.
+    sleep_centiseconds $((left < 2 * tick ? 10 : tick)) # A last-minute renewal must reach the timer.
 done
 kill -s KILL "$renewal" 2>/dev/null || : # The renewal may hang on the share.

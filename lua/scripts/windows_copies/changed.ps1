@@ -1,4 +1,5 @@
-# A folder was written when something in it came or went. What is from tomorrow says nothing.
+# Prints the first file or folder of the source that was written since the final copy, and exits with 3. Adding or
+# removing an entry updates its folder's time. Times in the future are ignored.
 $from = $args[0]; $source = $args[1]; $to = $args[2]
 $skip = ($args[3]).Split('|'); $endings = ($args[4]).Split('|')
 if (-not [IO.Directory]::Exists("$source\")) { $source = $from }

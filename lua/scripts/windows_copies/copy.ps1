@@ -1,9 +1,9 @@
-# Copies a folder to or from the share.
-# Each round looks at both sides, folder by folder, and then repairs what differs; the last pass ends with one that
-# finds nothing. Names of a Hashtable's keys hide its properties, so all keys here are paths: "\Domains\a.test".
+# Copies a folder to or from the share. Each round compares both sides, folder by folder, and then repairs the
+# differences; the final copy ends with a round that finds none. A Hashtable's keys hide its properties of the same
+# name, so all keys here are paths: "\Domains\a.test".
 #
-# .baton-files-now stays open meanwhile, so no two copies run at once: one whose Baton was killed goes on
-# for some minutes. What it has listed when it ends early is ours, too.
+# .baton-files-now stays open as a lock, because a copy continues for some minutes after its baton was killed. The files
+# that an interrupted copy has listed there also count as copied by Baton.
 $from = $args[0]; $source = $args[1]
 $to = $args[2]; $target = $args[3]
 $is_back = $args[4] -eq 'yes'; $is_last = $args[5] -eq 'yes'
@@ -14,11 +14,11 @@ if (-not [IO.Directory]::Exists("$target\")) { $target = $to }
 $share = $to; $kept = $target; $other = $source
 if ($is_back) { $share = $from; $kept = $source; $other = $target }
 
-# ---- Is the source what it was? ----
+# ---- Verify that the source is the folder of the first copy ----
 $mark = ''
 try { $mark = [IO.File]::ReadAllText("$kept\.baton-pair") } catch [IO.FileNotFoundException] { }
 if ($mark -eq '') {
-    # One that is there stays: a share that has gone for a moment has one that matches.
+    # An existing pair file is kept: a share that is only briefly unreachable has a matching one.
     try { $mark = [IO.File]::ReadAllText("$other\.baton-pair") } catch [IO.FileNotFoundException] { }
     if ($mark -eq '') {
         $mark = [Guid]::NewGuid().ToString()
@@ -30,8 +30,7 @@ if ($mark -eq '') {
     [IO.File]::Delete("$kept\.baton-pair")
     [IO.File]::WriteAllText("$kept\.baton-pair", $mark)
 }
-# What is there of an earlier migration may differ, and have the same size and time: until one copy has come to
-# its end, all is compared by content.
+# Files of an earlier migration may differ despite equal size and time, so compare by content until a copy completes.
 $is_anew = [IO.File]::Exists("$kept\.baton-anew"); $is_unsure = $false
 $must_be_pair = {
     foreach ($folder in @($source, $target)) {
@@ -39,7 +38,7 @@ $must_be_pair = {
         try { $its = [IO.File]::ReadAllText("$folder\.baton-pair") }
         catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { }
         if ($its -cne $mark) {
-            throw "$from is not the folder of the first copy: its mark .baton-pair is gone. Is its disk there?"
+            throw "$from is not the folder of the first copy: its file .baton-pair is missing. Is its disk attached?"
         }
     }
 }
@@ -48,7 +47,7 @@ $since = $source + '\.baton-pair'
 if ($is_back) { $since = $source + '\.baton-proof' }
 $since = [IO.File]::GetLastWriteTimeUtc($since).Ticks - 20000000
 
-# ---- What is not copied, and how exactly does the target keep times? ----
+# ---- Find the excluded files, and the precision of the target's file times ----
 $probe = '.baton-' + [Guid]::NewGuid().ToString()
 $time = [IO.File]::GetLastWriteTimeUtc("$source\.baton-pair")
 [IO.File]::WriteAllText("$target\$probe", '')
@@ -56,7 +55,7 @@ $time = [IO.File]::GetLastWriteTimeUtc("$source\.baton-pair")
 $left_out = New-Object Collections.Hashtable ([StringComparer]::OrdinalIgnoreCase)
 foreach ($name in $skip) { $left_out["\$name"] = $true }
 if ($is_back -and [IO.File]::Exists("$kept\.baton-others")) {
-    # What others had on the share before the first copy is not taken back, nor what lies in their folders at its top.
+    # A copy back skips foreign files that predate the first copy, and all in foreign top-level folders.
     foreach ($path in [IO.File]::ReadLines("$kept\.baton-others")) {
         $name = $path.TrimEnd('\')
         if ($name -eq $path -or $name.LastIndexOf('\') -eq 0) { $left_out[$name] = $true }
@@ -73,7 +72,7 @@ foreach ($folder in @($source, $target)) {
 [IO.File]::Delete("$target\$probe")
 if ($near -gt 20000000) { $near = [int64]::MaxValue } elseif ($near -gt 0) { $near = 20000000 }
 
-# ---- What both had last, and the list for the next time ----
+# ---- Open the file lists of the previous copy and of this one ----
 $list = $null; $tries = 0
 while ($list -eq $null) {
     try { $list = [IO.File]::Open("$kept\.baton-files-now", 'OpenOrCreate', 'ReadWrite', 'None') }
@@ -90,7 +89,7 @@ $list.CopyTo($before)
 $before.Close()
 $list.SetLength(0)
 $lines = New-Object IO.StreamWriter $list
-$lines.WriteLine('') # a list that was cut off ends in the middle of a line
+$lines.WriteLine('') # the list of an interrupted copy may end in the middle of a line
 
 $there = New-Object Collections.Hashtable ([StringComparer]::OrdinalIgnoreCase)
 $extra = New-Object Collections.Hashtable ([StringComparer]::OrdinalIgnoreCase)
@@ -110,7 +109,7 @@ while ($true) {
     $count = 0; $files = 0; $bytes = 0; $compared = 0; $others = 0; $wrong = 0; $names = ''
     $extra.Clear(); $tops.Clear(); $gone.Clear()
 
-    # ---- A look at both sides ----
+    # ---- Compare both sides ----
     $folders.Enqueue('')
     while ($folders.Count -gt 0) {
         $at = $folders.Dequeue()
@@ -156,7 +155,7 @@ while ($true) {
                             }
                             $is_same = $sums[0] -eq $sums[1]
                             $equal[$path] = $is_same
-                        } catch [IO.IOException] { # it is in use: the next copy looks again
+                        } catch [IO.IOException] { # the file is in use; the next copy compares it again
                             if ($is_last) { throw }
                             $is_unsure = $true
                         }
@@ -218,7 +217,7 @@ while ($true) {
     if ($wrong + $aside.Count -eq 0) { break }
     if ($round -gt 3) { throw "the copy is not the same as its source:$names" }
 
-    # ---- What differs is moved aside, and what is missing is copied ----
+    # ---- Move differing files aside, and copy the missing ones ----
     foreach ($path in $aside) {
         $new = "$target\$replaced$path".TrimEnd('\')
         if ($round -gt 1) { $new += ".$round" }
@@ -227,7 +226,7 @@ while ($true) {
             if ($path.Substring($path.Length - 1) -ne '\') { [IO.File]::Move("$target$path", $new) }
             else { [IO.Directory]::Move("$target$path".TrimEnd('\'), $new) }
             $moved += 1
-        } catch [IO.IOException] { # one that is in use stays as it is until the next copy
+        } catch [IO.IOException] { # a file that is in use is left for the next copy
             if ($is_last) { throw }
             $left = $_.Exception.GetBaseException().Message
         }
@@ -235,16 +234,16 @@ while ($true) {
     $aside.Clear()
     while ($gone.Count -gt 0) {
         $path = $target + $gone.Pop().TrimEnd('\')
-        try { [IO.Directory]::Delete($path) } catch { } # others have something in it
+        try { [IO.Directory]::Delete($path) } catch { } # fails if the folder has foreign files
     }
     Write-Output "total $wrong $total"
     foreach ($top in $tops.Keys) {
         $words = @("$from$top", "$to$top", '/E') + $switches
         if ($top -eq '\') { $words = $at_top + $switches + @('/XF', '.baton-*') + $skip }
         $line = ''; $why = ''; $grave = $is_last
-        # An error has its number in hex in any language ("2026/11/25 12:00:00 ERROR 32 (0x00000020) Copying File
-        # C:\..."), and the next line says it in words. While the service runs, files go away (2, 3) and are
-        # in use (32, 33): the copy after its stop gets them.
+        # In every language an error line has its number in hex ("2026/11/25 12:00:00 ERROR 32 (0x00000020) Copying File
+        # C:\..."), and the next line has the message. While the service runs, files vanish (2, 3) or are in use (32,
+        # 33); the final copy handles them.
         robocopy.exe $words | ForEach-Object {
             if ($line -ne '') { $why = "$line $_"; $line = '' }
             $hex = $_.IndexOf(' (0x')
@@ -268,7 +267,7 @@ $lines.Close()
 [IO.File]::Move("$kept\.baton-files-now", "$kept\.baton-files")
 [IO.File]::WriteAllText("$kept\.baton-count", "$count")
 if (-not $is_unsure) { [IO.File]::Delete("$kept\.baton-anew") }
-if (-not $is_back -and [IO.File]::Exists("$kept\.baton-others")) { # what the source has by now is its own
+if (-not $is_back -and [IO.File]::Exists("$kept\.baton-others")) { # files now in the source are not foreign
     $extra.Clear()
     foreach ($path in [IO.File]::ReadLines("$kept\.baton-others")) { $extra[$path] = $true }
     $were = $extra.Count
@@ -276,14 +275,14 @@ if (-not $is_back -and [IO.File]::Exists("$kept\.baton-others")) { # what the so
     if ($extra.Count -lt $were) { [IO.File]::WriteAllText("$kept\.baton-others", (@($extra.Keys) -join "`r`n")) }
 }
 
-# ---- What came of it ----
+# ---- Report the result ----
 if ($moved -gt 0) { [Console]::Error.WriteLine("@aside $moved $to\$replaced") }
 if ($left -ne '') { [Console]::Error.WriteLine("@left $left") }
 if ($is_last) {
     [IO.File]::Delete("$kept\.baton-copied")
     [IO.File]::WriteAllText("$kept\.baton-copied", [string]$began)
     [IO.File]::Delete("$target\.baton-proof")
-    $proof = "${date}: $files files with $bytes bytes of $from are here, as they are there; " +
+    $proof = "${date}: $files files with $bytes bytes were copied from $from and verified; " +
         "$compared that had changed since the first copy were compared by content."
     [IO.File]::WriteAllText("$target\.baton-proof", $proof)
     [Console]::Error.WriteLine("@proof $files $bytes $compared $others")

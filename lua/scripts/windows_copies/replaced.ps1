@@ -1,4 +1,4 @@
-# Each file and folder below .baton-replaced: counted, or removed. A folder that leads elsewhere is not entered.
+# Counts the files below .baton-replaced, and removes them if $args[2] is "yes". Links to folders are not followed.
 $top = $args[0]; $long = $args[1]; $is_removed = $args[2] -eq 'yes'
 if (-not [IO.Directory]::Exists($long)) { $long = $top }
 try { [IO.File]::GetAttributes($long) | Out-Null }
@@ -16,7 +16,7 @@ while ($folders.Count -gt 0) {
         $count += 1
         $bytes += $one.Length
         if ($is_removed) {
-            $one.Attributes = 'Normal' # one that is read-only can't be removed
+            $one.Attributes = 'Normal' # a read-only file can't be deleted
             $one.Delete()
         }
     }

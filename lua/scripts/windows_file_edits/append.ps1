@@ -1,5 +1,4 @@
-# Appends to the file $args[0].
-# The bytes come on standard input.
+# Appends the base64 data on stdin to the file $args[0].
 $bytes = [Convert]::FromBase64String([Console]::In.ReadToEnd())
 $stream = [IO.File]::OpenWrite($args[0])
 $stream.Position = $stream.Length

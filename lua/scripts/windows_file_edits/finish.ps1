@@ -1,8 +1,7 @@
-# Replaces a file by a new one, after it has checked the sums of both.
-# Replace keeps the access rights and attributes of the file that is there; where a share can't do
-# it, two moves do. It can fail between its own two, too: then the old file has the backup's name.
-# Moves would get past the mark on a file that is read-only, and nobody would know.
-# Each state that the file was in is kept once.
+# Replaces a file by a new one, after checking the hashes of both. Each distinct old version is saved once.
+# File.Replace keeps the access rights and attributes of the existing file; if a share does not support it, two moves
+# are used. Replace can fail halfway, leaving the old file under the backup's name. A read-only file is refused
+# explicitly, because the moves would silently replace it.
 $path = $args[0]
 $new = $args[1]
 $sum = $args[2]
@@ -10,23 +9,23 @@ $old = $args[3]
 $backup = $args[4]
 $none = $args[5]
 if ((Get-FileHash -LiteralPath $new -Algorithm SHA256).Hash -ne $sum) {
-    throw 'what is read back is not what was written'
+    throw 'the written file has a wrong checksum'
 }
 $stream = [IO.File]::Open($new, 'Open', 'ReadWrite', 'None')
 $stream.Flush($true)
 $stream.Close()
 $is_there = $true
 try {
-    if (([int][IO.File]::GetAttributes($path) -band 1) -ne 0) { throw 'it is read-only' }
+    if (([int][IO.File]::GetAttributes($path) -band 1) -ne 0) { throw 'the file is read-only' }
 } catch [IO.FileNotFoundException] { $is_there = $false }
 if (-not $is_there) {
-    if ($old -ne '') { throw 'it went away meanwhile' }
+    if ($old -ne '') { throw 'the file was removed by another program' }
     [IO.File]::Open($none, 'OpenOrCreate', 'Write', 'None').Close()
     [IO.File]::Move($new, $path)
     exit 0
 }
 $is = (Get-FileHash -LiteralPath $path -Algorithm SHA256).Hash
-if ($old -ne '' -and $is -ne $old) { throw 'it was changed meanwhile' }
+if ($old -ne '' -and $is -ne $old) { throw 'the file was changed by another program' }
 $aside = $new + '-old'
 $keep = $backup
 if ($backup -eq '') { $keep = $aside }

@@ -1,6 +1,5 @@
-# Prints a file's size, and a part of it in base64. Arguments: the file, an offset, a length.
-# File.Exists and Directory.Exists say no, too, where a share is out of reach or may not be entered:
-# what is not there is known by what else says so. Others may have open what is only read.
+# Prints a file's size, and a piece of it in base64. Arguments: the file, an offset, a length. The file may be open
+# elsewhere. File.Exists is not used, because it also returns false for an unreachable share or denied access.
 try { $stream = [IO.File]::Open($args[0], 'Open', 'Read', 'ReadWrite, Delete') }
 catch [IO.FileNotFoundException], [IO.DirectoryNotFoundException] { exit 3 }
 Write-Output $stream.Length

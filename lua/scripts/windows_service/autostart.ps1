@@ -1,4 +1,4 @@
 # Exits with 3 if the service starts at boot. Follows find.ps1.
 if (-not $service) { exit 0 }
-if ($null -eq $service.StartMode) { throw 'the host has no StartMode of a service' }
+if ($null -eq $service.StartMode) { throw 'Windows reports no StartMode of a service' }
 if ("$($service.StartMode)" -eq 'Auto') { exit 3 }

@@ -1,7 +1,6 @@
-# Prints how a service starts, as whom, its version, and its recovery actions.
-# Follows find.ps1.
+# Prints the start mode, account, version and recovery actions of a service. Follows find.ps1.
 if (-not $service) { exit 0 }
-if ($null -eq $service.Name) { throw 'the host has no Name of a service' }
+if ($null -eq $service.Name) { throw 'Windows reports no Name of a service' }
 "name $($service.Name)"
 "computer $env:COMPUTERNAME"
 "start $($service.StartMode)"

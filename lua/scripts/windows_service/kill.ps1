@@ -1,10 +1,10 @@
-# Kills the processes of a service, with their children. Windows takes that for a crash, so the service is disabled
-# first: else its recovery action would restart it.
+# Kills the processes of a service, with their children. Windows treats that as a crash, so the service is disabled
+# first, or its recovery action would restart it.
 # Follows find.ps1 and leftovers.ps1.
 if (-not $service) { exit 0 }
 Set-Service -Name $name -StartupType Disabled
 $ids = @(Get-Leftover); $id = $service.ProcessId
-if ($null -eq $id) { throw 'the host has no ProcessId of a service' }
+if ($null -eq $id) { throw 'Windows reports no ProcessId of a service' }
 if ($id -gt 0) {
     $tenants = @(Get-CimInstance -ClassName Win32_Service -Filter "ProcessId=$id")
     if ($tenants.Count -gt 1) { throw "process $id is not killed, because it runs several services: $($tenants.Name)" }

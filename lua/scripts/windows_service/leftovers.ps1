@@ -3,7 +3,7 @@
 # the service's command line. Services can share a command line, so a process of another service does not count.
 # Follows find.ps1.
 function Get-Leftover {
-    if ($null -eq $service.PathName) { throw 'the host has no PathName of a service' }
+    if ($null -eq $service.PathName) { throw 'Windows reports no PathName of a service' }
     $line = $service.PathName.Replace('"', '').Trim()
     $program = $line.Substring(0, $line.ToLower().IndexOf('.exe') + 4)
     $program = $program.Substring($program.LastIndexOf('\') + 1).Replace("'", "\'")

@@ -5,7 +5,7 @@
 # a count, the delay in milliseconds, and the action (1: restart). A queued restart can't be cancelled, but it fails
 # while the service is disabled. A restart that is more than 10 s away is not waited for: Baton repairs the service.
 if (-not $service) { return "stopped: the host has no service $name" }
-if ($null -eq $service.State) { throw 'the host has no State of a service' }
+if ($null -eq $service.State) { throw 'Windows reports no State of a service' }
 $restarts = 0; $dueMs = 0
 $key = 'HKEY_LOCAL_MACHINE\SYSTEM\CurrentControlSet\Services\' + $name
 if ($null -ne [Microsoft.Win32.Registry]::GetValue($key, 'FailureActions', $null)) {
@@ -30,9 +30,9 @@ elseif ($detail -eq 'Stopped') {
         $detail = "Stopped, but its process $leftovers still runs"
     } elseif (($dueMs -gt 0) -and ($service.StartMode -ne 'Disabled')) {
         if ($dueMs -le 10000) { $state = 'starting' }
-        $detail = "it has crashed; its recovery action restarts it in $([int]($dueMs / 1000)) s"
+        $detail = "the service has crashed; its recovery action restarts it in $([int]($dueMs / 1000)) s"
     } else {
-        if ($null -eq $service.ExitCode) { throw 'the host has no ExitCode of a service' }
+        if ($null -eq $service.ExitCode) { throw 'Windows reports no ExitCode of a service' }
         $state = 'stopped'; $code = [int]$service.ExitCode
         if ($code -eq 1066) {
             $detail = "Stopped with the service's own error $($service.ServiceSpecificExitCode)"

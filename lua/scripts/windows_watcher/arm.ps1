@@ -16,7 +16,8 @@ function Find-FileServer {
     "$($addresses[0])"
 }
 
-# No watcher runs, so no older grant is held. A tombstone makes the last line fail.
+# Creates the grant's directory on the share, and removes older grants. No watcher is running, so none of them is held.
+# The last line fails if the grant has been revoked.
 function New-Grant {
     $null = [IO.Directory]::CreateDirectory($directory)
     foreach ($old in [IO.Directory]::GetDirectories($directory)) {
@@ -28,7 +29,7 @@ function New-Grant {
     $null = [IO.Directory]::CreateDirectory([IO.Path]::Combine($directory, $grant, 'alive'))
 }
 
-# The key has the share's password, so only SYSTEM and administrators may read it.
+# Creates the watcher's registry key. It stores the share's password, so only SYSTEM and administrators may read it.
 function Initialize-State {
     $security = New-Object Security.AccessControl.RegistrySecurity
     $security.SetSecurityDescriptorSddlForm('D:P(A;;KA;;;SY)(A;;KA;;;BA)')
@@ -46,8 +47,8 @@ function Initialize-State {
     Write-State 'grant' $grant
 }
 
-# The task has no trigger, so nothing starts at boot. By default Windows would give it a low priority, and end it after
-# three days.
+# Registers and starts the scheduled task. It has no trigger, so it does not start at boot. The settings override
+# Windows' defaults of a low priority and a time limit of three days.
 function Start-Watcher {
     [IO.File]::WriteAllText($scriptPath, $watcherScript, [Text.Encoding]::UTF8)
     $action = New-ScheduledTaskAction -Execute ([IO.Path]::Combine($PSHOME, 'powershell.exe')) `

@@ -1,5 +1,4 @@
-# Comes before the scripts that change the state of a watcher.
-# Follows state.ps1.
+# Functions for the scripts that change the state of a self-fencing watcher. Follows state.ps1.
 
 # The task runs its script as SYSTEM. Unlike ProgramData, only administrators can create this folder.
 $folder = [IO.Path]::Combine($env:ProgramFiles, 'Baton')
@@ -7,7 +6,7 @@ $scriptPath = [IO.Path]::Combine($folder, "watcher-$watcherName.ps1")
 $taskName = "Baton watcher $watcherName"
 $stampBase = [int64]1000000000000000
 
-# An empty value is removed.
+# Writes a value to the watcher's registry key; an empty value deletes it.
 function Write-State($name, $value) {
     $key = [Microsoft.Win32.Registry]::LocalMachine.OpenSubKey($keyName, $true)
     if (-not $key) { return }
@@ -45,7 +44,7 @@ function Invoke-Locked($block) {
     try { & $block } finally { $lock.Dispose() }
 }
 
-# Ends the watcher, also one that hangs. The process that renews on the share then ends by itself.
+# Kills the watcher, even if it hangs. The process that renews the lease on the share then exits by itself.
 function Stop-Watcher {
     foreach ($name in 'grant', 'password') { Write-State $name '' }
     $process = Find-Process (Read-State 'watcher')
@@ -63,7 +62,7 @@ function Remove-Watcher {
     }
 }
 
-# Gives a watcher that runs the grant, if that is newer, and the stop list. False: no watcher runs.
+# Passes the grant and the stop list to a running watcher, unless the grant is older. Returns false if none runs.
 function Update-Watcher($grant, $stopList) {
     $held = Get-Grant
     if ($held -and ([int64]$grant -ge [int64]$held)) {

@@ -1,5 +1,5 @@
-# Renews the lease of the grant $args[1], or of an older one, from the stamp $args[2], which an earlier report has
-# printed. So a request that arrives late extends nothing.
+# Renews the lease of the grant $args[1], or of an older one. The lease runs from the timestamp $args[2] of an earlier
+# report, so a delayed request can't extend it.
 # Follows common.ps1.
 $stamp = [int64]$args[2] - $stampBase
 $held = Get-Grant

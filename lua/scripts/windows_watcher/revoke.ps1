@@ -1,17 +1,16 @@
-# Runs on a standby. $args[0] is "revoke" or "confirm", $args[1] the other node's directory on the share, and $args[2]
-# the number of this attempt, which is above that of each grant. $args[3] has the grants that the node may hold, without
-# separators.
+# Revokes another node's grants on the share. The arguments are "revoke" or "confirm", that node's directory, the number
+# of this attempt, which is above all grants, and the grants that the node may hold, without separators.
 $verb = $args[0]; $directory = $args[1]; $attempt = $args[2]
 $grants = @([regex]::Matches($args[3], ".{$($attempt.Length)}") | ForEach-Object { $_.Value })
 
-# The SMB client caches what exists and what does not. Only the file server can create a file, and it creates no parent.
+# Tests that a directory exists by creating a file in it. The SMB client would answer a plain test from its cache.
 function Test-OnServer($path) {
     $file = [IO.Path]::Combine($path, "$([Guid]::NewGuid())")
     try { [IO.File]::Create($file, 1, [IO.FileOptions]::DeleteOnClose).Dispose(); $true } catch { $false }
 }
 
-# Replaces the directory `alive` by a file. The watcher may create directories meanwhile. A tombstone that exists is
-# written to, so that the answer is the file server's.
+# Replaces the directory `alive` by a file, the tombstone; retries because the watcher may be creating directories in
+# it. An existing tombstone is written to, so that the answer comes from the file server.
 function Revoke-Grant($path) {
     $alive = [IO.Path]::Combine($path, 'alive')
     $null = [IO.Directory]::CreateDirectory($path)
@@ -33,14 +32,14 @@ if (-not ($grants | Where-Object { Test-OnServer ([IO.Path]::Combine($directory,
     throw "the grant is not in ${directory}: can all nodes write to the same share?"
 }
 if ($verb -eq 'confirm') {
-    # A file server that has crashed may have forgotten the removal, and then also the marker.
+    # A crash of the file server may have lost the removal, in which case the attempt's marker is lost too.
     foreach ($grant in $grants) {
         $path = [IO.Path]::Combine($directory, $grant)
         if (-not (Test-OnServer ([IO.Path]::Combine($path, "attempt-$attempt")))) { exit 3 }
         if (-not [IO.File]::Exists([IO.Path]::Combine($path, 'alive'))) { exit 3 }
     }
 } else {
-    # A journal that was restored from a backup does not know all grants.
+    # Also revoke older grants on the share: a journal that was restored from a backup may lack some.
     foreach ($path in [IO.Directory]::GetDirectories($directory)) {
         $name = [IO.Path]::GetFileName($path)
         if (($name -match '^\d{17}$') -and ([int64]$name -lt [int64]$attempt)) { $grants += $name }

@@ -2,8 +2,8 @@
 # because a call to a file server that is gone hangs for a minute.
 # Follows common.ps1.
 
-# The task has no login of the administrator. Without the share's own, it uses the computer's account.
-# The errors are as in node.ps1. A refused password is not tried again, so that the account is not locked.
+# Logs in to the share with the user of <share>; without one, the task uses the computer's account. The error codes are
+# as in node.ps1. A refused password is not retried, so that the account is not locked.
 function Connect-Share {
     $user = Read-State 'user'
     if ((-not $user) -or $script:isLoginDone) { return }
@@ -20,8 +20,8 @@ function Connect-Share {
     }
 }
 
-# The file server itself answers the creation of a directory with a new name. A file would do too, but the SMB client
-# keeps a closed file open, and a standby could not remove it then.
+# Renews the lease by creating a directory with a new name, which only the file server can confirm. A file would not do:
+# the SMB client keeps a closed file open, so a standby could not remove it.
 function Start-Renewal {
     $watcher = Read-State 'watcher'
     $last = $null

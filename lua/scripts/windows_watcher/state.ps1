@@ -1,14 +1,14 @@
-# Reads the state of the watcher $args[0]. It is in a volatile key of the registry, so a reboot ends it. Times are
-# uptimes in milliseconds.
+# Reads the state of the watcher $args[0]. It is in a volatile registry key, so a reboot clears it. Times are uptimes in
+# milliseconds.
 #
-#   grant       the number of the grant. The watcher ends when it is removed
-#   watcher     "PID START" of its process
+#   grant       the number of the grant. The watcher exits when it is removed
+#   watcher     "PID START" of the watcher's process
 #   good_until  the watcher counts as hung after that time
-#   controller  the last stamp that the controller has echoed
-#   share       the time before the last directory that was created on the share
+#   controller  the last timestamp that the controller has echoed
+#   share       the time just before the last directory was created on the share
 #   revoked     the grant whose tombstone was found
-#   stopping    the watcher has stopped the resources, or is doing so. node.ps1 admits no start
-#   barred      when it began with that. node.ps1 admits no start that was sent earlier
+#   stopping    the watcher has stopped the resources, or is doing so; node.ps1 refuses starts
+#   barred      when that stop began; node.ps1 refuses starts that were sent earlier
 $watcherName = $args[0]
 $keyName = 'SOFTWARE\BatonWatcher.' + $watcherName
 
@@ -26,7 +26,7 @@ function Find-Process($identity) {
     } catch { }
 }
 
-# Returns the grant only while the watcher is alive: nothing else would end its lease.
+# Returns the grant, but only while the watcher is alive, because nothing else enforces the end of the lease.
 function Get-Grant {
     $held = Read-State 'grant'
     if (-not $held) { return }

@@ -1,10 +1,10 @@
-# The watcher: keeps a lease, or kills the resources. Its loop waits neither for the share nor for WMI.
+# The self-fencing watcher: kills the resources if the lease expires. Its loop never waits for the share or for WMI.
 # Follows common.ps1 and share.ps1.
 $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
 
-# A job runs the stop or the kill of one resource and then its status, again and again until that says "stopped". Each
-# has a runspace of its own, so one that hangs delays no other.
+# Creates a job that repeats the stop or kill of one resource until its status is "stopped". Each job has its own
+# runspace, so one that hangs delays no other.
 function New-Job($action, $status) { @{ Shell = [PowerShell]::Create(); Action = $action; Status = $status } }
 
 function Start-Script($job, $phase, $script) {
@@ -27,7 +27,7 @@ function Step-Job($job) {
     }
 }
 
-# A first status loads the modules, which would take seconds when the lease has ended.
+# Loads a changed stop list, and runs each status script once: loading its modules later would delay a kill by seconds.
 function Update-StopList {
     $text = Read-State 'stop_list'
     if ($text -ceq $script:stopList) { return }
@@ -45,7 +45,8 @@ function Start-RenewalProcess {
     [Diagnostics.Process]::Start($start)
 }
 
-# node.ps1 records a request before it looks for the bar. So a start is either refused, or its session is ended here.
+# Makes node.ps1 refuse starts. node.ps1 records a request before it checks for the block, so a start is either refused,
+# or its session is killed here.
 function Block-Start {
     Write-State 'stopping' 'yes'
     Write-State 'barred' (Get-UptimeMs)

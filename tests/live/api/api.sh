@@ -1,9 +1,6 @@
 #!/bin/bash
-# The HTTPS API of a real batond: its description is valid, every operation answers as described,
-# and whatever else comes is refused in words while all goes on. Needs no root; the service is a
-# file (files.lua).
-#
-#   api.sh BUILD_DIRECTORY
+# Tests the HTTPS API of a real batond: the OpenAPI description is valid, every operation responds as described, and
+# invalid requests get an error message without disturbing the daemon. Needs no root; the service is a file (files.lua).
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -16,7 +13,7 @@ skip() { echo "skipped: $*" && exit 77; }
 
 port=$(node -e 'const s = require("net").createServer().listen(0, "127.0.0.1", () => { console.log(s.address().port); s.close(); })')
 
-# certificate NAME DAYS: signed by our own CA.
+# certificate NAME DAYS: creates a client certificate signed by the test's CA.
 certificate() {
     openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" \
         -keyout "$work/$1.key" -out "$work/$1.csr" &&
@@ -39,8 +36,8 @@ BATON_SOCKET=$work/control.sock timeout -k 5 240 node "$here/../api/ask.mjs" "$p
 rc=$?
 gone && fail "batond has ended"
 
-# Who had no answer as batond ended asks once more, and it is not made again.
-token=$(ask token add zoe --role operator)
+# A request that is retried with the same Idempotency-Key after a restart of batond is not executed twice.
+token=$(run_baton token add zoe --role operator)
 pause() {
     curl -s -o /dev/null -w '%{http_code}' --cacert "$work/state/api.crt" -H "Authorization: Bearer $token" \
         -H 'Content-Type: application/json' -H 'Idempotency-Key: once' -d '{"reason":"a try"}' \
@@ -49,7 +46,7 @@ pause() {
 answers=$(pause)
 stop_daemon
 start_daemon batond.log
-wait_for 20 [ -S "$work/control.sock" ] && wait_for 20 ask status >/dev/null
+wait_for 20 [ -S "$work/control.sock" ] && wait_for 20 run_baton status >/dev/null
 answers="$answers $(pause)"
 [ "$answers" = "200 409" ] || fail "before and after a restart: $answers"
 [ $rc -eq 0 ] || tail -n 20 "$work/batond.log"

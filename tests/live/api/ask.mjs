@@ -1,4 +1,4 @@
-// Asks the API of a running batond all that its description says, and much that it does not.
+// Sends a running batond every request in its OpenAPI description, and many invalid requests.
 //
 //   BATON_SOCKET=… node ask.mjs PORT FOLDER BATON
 import { execFileSync } from "node:child_process";
@@ -21,7 +21,7 @@ const operator = command("token", "add", "olga", "--role", "operator");
 const observer = command("token", "add", "otto", "--role", "observer");
 
 let passed = 0, failed = 0;
-async function so(name, check) {
+async function runTest(name, check) {
     try {
         await check();
         passed++;
@@ -30,16 +30,16 @@ async function so(name, check) {
         console.log(`${name}:\n  ${String(error.message).split("\n").slice(0, 6).join("\n  ")}`);
     }
 }
-function same(is, wanted, what = "it") {
+function assertEqual(is, wanted, what = "it") {
     if (is !== wanted) throw new Error(`${what} is ${is}, not ${wanted}`);
 }
-function says(answer, status, words) {
+function assertResponse(answer, status, words) {
     if (answer.status !== status || !answer.text.includes(words))
         throw new Error(`${answer.status} ${answer.text.slice(0, 300)}, not ${status} … ${words}`);
 }
 
-// ask(path, {method, token, body, headers, …}) → {status, headers, text, json}
-function ask(path, { token = operator, body, method = body === undefined ? "GET" : "POST", headers = {}, ...more } = {}) {
+// callApi(path, {method, token, body, headers, …}) → {status, headers, text, json}
+function callApi(path, { token = operator, body, method = body === undefined ? "GET" : "POST", headers = {}, ...more } = {}) {
     return new Promise((resolve, reject) => {
         const text = typeof body === "object" ? JSON.stringify(body) : body;
         const request = https.request({
@@ -57,7 +57,7 @@ function ask(path, { token = operator, body, method = body === undefined ? "GET"
             });
             response.on("close", () => {
                 let json;
-                try { json = JSON.parse(all); } catch { /* some are no JSON */ }
+                try { json = JSON.parse(all); } catch { /* not every response is JSON */ }
                 resolve({ status: response.statusCode, headers: response.headers, text: all, json });
             });
         });
@@ -65,19 +65,19 @@ function ask(path, { token = operator, body, method = body === undefined ? "GET"
         request.end(text);
     });
 }
-const act = (what, body, more) => ask(`/v1/groups/files/${what}`, { body: { reason: "a try", ...body }, ...more });
-// After a resume both nodes are looked at afresh: one serves, the other stands by.
-async function steady() {
+const act = (what, body, more) => callApi(`/v1/groups/files/${what}`, { body: { reason: "a try", ...body }, ...more });
+// Waits until one node is Active and one is Standby. After a resume, both nodes are checked again first.
+async function waitUntilSteady() {
     for (let tries = 0; tries < 400; tries++) {
         const { nodes, move } = await group();
         if (!move && ["Active", "Standby"].every(state => nodes.some(node => node.state === state))) return;
         await new Promise(resolve => setTimeout(resolve, 50));
     }
-    throw new Error("no node stands by");
+    throw new Error("no node becomes Standby");
 }
-const group = async () => (await ask("/v1/groups/files")).json.group;
+const group = async () => (await callApi("/v1/groups/files")).json.group;
 
-// They drip while all else is tried, and must be gone at the end.
+// Slow clients that send one byte at a time during the other tests. batond must have closed them by the end.
 const closed = socket => new Promise(resolve => socket.on("close", resolve).on("error", () => {}).resume());
 const slow = Array.from({ length: 20 }, () => {
     const one = tls.connect({ port, host: "127.0.0.1", ca, servername: "localhost" }, () => one.write("GET /healthz HTTP/1.1\r\nX-A: "));
@@ -85,15 +85,15 @@ const slow = Array.from({ length: 20 }, () => {
     return closed(one).then(() => clearInterval(drip));
 });
 
-// ---- what is described ----------------------------------------------------------------------
+// ---- documented operations ------------------------------------------------------------------
 
-const description = (await ask("/v1/openapi.json", { token: null })).json;
-await so("the description is one that a validator accepts", async () => {
-    const said = await new Validator().validate(structuredClone(description));
-    if (!said.valid) throw new Error(JSON.stringify(said.errors));
+const description = (await callApi("/v1/openapi.json", { token: null })).json;
+await runTest("the OpenAPI description is valid", async () => {
+    const output = await new Validator().validate(structuredClone(description));
+    if (!output.valid) throw new Error(JSON.stringify(output.errors));
 });
 
-// One call for each operation: [path, what goes with it].
+// One request for each operation: [path, options, expected status].
 const calls = {
     health: ["/healthz", { token: null }],
     description: ["/v1/openapi.json", { token: null }],
@@ -124,160 +124,160 @@ const operations = Object.entries(description.paths).flatMap(([path, methods]) =
     Object.entries(methods).map(([method, operation]) => ({ path, method, ...operation })));
 operations.sort((a, b) => Object.keys(calls).indexOf(a.operationId) - Object.keys(calls).indexOf(b.operationId));
 for (const operation of operations) {
-    await so(`${operation.method} ${operation.path} answers as described`, async () => {
+    await runTest(`${operation.method} ${operation.path} answers as described`, async () => {
         const [path, more, wanted = 200] = calls[operation.operationId] ?? [];
         if (!path) throw new Error("no test calls it");
-        await steady();
-        const answer = await ask(path, more);
+        await waitUntilSteady();
+        const answer = await callApi(path, more);
         const described = operation.responses[answer.status];
         if (answer.status !== wanted || !described) throw new Error(`${answer.status} ${answer.text.slice(0, 300)}`);
         const [[type, { schema }]] = Object.entries(described.content);
-        same(answer.headers["content-type"], type, "its type");
+        assertEqual(answer.headers["content-type"], type, "its type");
         if (answer.json && !ajv.validate(pointer(schema), answer.json)) throw new Error(ajv.errorsText());
     });
 }
-await so("maintenance ends", async () => {
+await runTest("maintenance ends", async () => {
     const body = { node: "server02", end: true, reason: "the disks are in" };
-    const { status, text } = await ask("/v1/groups/files/maintenance", { body });
+    const { status, text } = await callApi("/v1/groups/files/maintenance", { body });
     if (status !== 200) throw new Error(text);
 });
-await so("the history has who asked, from where and why", async () => {
-    const { rows } = (await ask("/v1/history?group=files")).json;
+await runTest("the history records the user, address and reason of a request", async () => {
+    const { rows } = (await callApi("/v1/history?group=files")).json;
     if (!rows.some(row => row.text?.includes("anna (olga) via API from 127.0.0.1: storage")))
         throw new Error(rows.map(row => row.text).join("\n"));
     if (!rows.some(row => row.text?.includes("reload by olga via API from 127.0.0.1: another policy")))
         throw new Error(rows.map(row => row.text).join("\n"));
 });
 
-// ---- who may --------------------------------------------------------------------------------
+// ---- authentication and authorisation -------------------------------------------------------
 
 const certificate = name => ({ token: null, cert: readFileSync(`${folder}/${name}.pem`), key: readFileSync(`${folder}/${name}.key`) });
-await so("without a token nobody is let in, and told how to get one", async () =>
-    says(await ask("/v1/groups", { token: null }), 401, "baton token add"));
-await so("a wrong token is nobody's", async () => says(await ask("/v1/groups", { token: "baton_0" }), 401, "this token is unknown"));
-await so("a token that is removed counts no more", async () => {
+await runTest("a request without a token is refused, with advice on creating one", async () =>
+    assertResponse(await callApi("/v1/groups", { token: null }), 401, "baton token add"));
+await runTest("an unknown token is refused", async () => assertResponse(await callApi("/v1/groups", { token: "baton_0" }), 401, "this token is unknown"));
+await runTest("a removed token is refused", async () => {
     const token = command("token", "add", "gone", "--role", "observer");
-    same((await ask("/v1/groups", { token })).status, 200);
+    assertEqual((await callApi("/v1/groups", { token })).status, 200);
     command("token", "remove", "gone");
-    says(await ask("/v1/groups", { token }), 401, "this token is unknown");
+    assertResponse(await callApi("/v1/groups", { token }), 401, "this token is unknown");
 });
-await so("a token is not in the state directory, only its hash", () => {
+await runTest("a token is not in the state directory, only its hash", () => {
     const kept = readFileSync(folder + "/state/api-tokens.json", "utf8");
     if (kept.includes(operator) || !kept.includes("sha256")) throw new Error(kept);
 });
-await so("an observer may not act", async () => says(await act("pause", {}, { token: observer }), 403, "an observer"));
-await so("a token is a password, too", async () =>
-    says(await ask("/v1/whoami", { token: null, auth: `prtg:${observer}` }), 200, '"otto"'));
-await so("a certificate says who somebody is", async () =>
-    says(await ask("/v1/whoami", certificate("alice")), 200, '"name":"alice","role":"operator"'));
-await so("one that has expired does not count", async () =>
-    says(await ask("/v1/whoami", certificate("late")), 401, "certificate has expired"));
-await so("a good one of somebody who is not configured does not", async () =>
-    says(await ask("/v1/whoami", certificate("stranger")), 401, 'no <client> of that name'));
-await so("another site's page can make no browser act", async () => {
-    says(await act("pause", {}, { headers: { "Sec-Fetch-Site": "cross-site" } }), 403, "another site");
-    says(await act("pause", {}, { headers: { Origin: "https://evil.example" } }), 403, "another site");
+await runTest("an observer may not act", async () => assertResponse(await act("pause", {}, { token: observer }), 403, "has the role observer"));
+await runTest("a token works as a Basic authentication password", async () =>
+    assertResponse(await callApi("/v1/whoami", { token: null, auth: `prtg:${observer}` }), 200, '"otto"'));
+await runTest("a client certificate authenticates its user", async () =>
+    assertResponse(await callApi("/v1/whoami", certificate("alice")), 200, '"name":"alice","role":"operator"'));
+await runTest("an expired certificate is refused", async () =>
+    assertResponse(await callApi("/v1/whoami", certificate("late")), 401, "certificate has expired"));
+await runTest("a valid certificate of an unconfigured client is refused", async () =>
+    assertResponse(await callApi("/v1/whoami", certificate("stranger")), 401, 'no <client> of that name'));
+await runTest("cross-site requests are refused", async () => {
+    assertResponse(await act("pause", {}, { headers: { "Sec-Fetch-Site": "cross-site" } }), 403, "another site");
+    assertResponse(await act("pause", {}, { headers: { Origin: "https://evil.example" } }), 403, "another site");
 });
 
-// ---- what is wrong --------------------------------------------------------------------------
+// ---- invalid requests -----------------------------------------------------------------------
 
-await so("an unknown group is answered with those that there are", async () =>
-    says(await ask("/v1/groups/nix"), 404, "there is: files"));
-await so("an unknown path, method, parameter and key are refused", async () => {
-    says(await ask("/v1/nix"), 404, "/v1/openapi.json");
-    says(await ask("/v1/groups", { method: "DELETE" }), 405, "GET");
+await runTest("the error for an unknown group lists the known groups", async () =>
+    assertResponse(await callApi("/v1/groups/nix"), 404, "known groups: files"));
+await runTest("an unknown path, method, parameter and key are refused", async () => {
+    assertResponse(await callApi("/v1/nix"), 404, "/v1/openapi.json");
+    assertResponse(await callApi("/v1/groups", { method: "DELETE" }), 405, "GET");
     for (const path of ["/v1/history", "/v1/events", "/v1/groups/files/check"])
-        says(await ask(path + "?colour=red"), 400, "colour");
-    says(await ask("/v1/events?observations=maybe"), 400, "true or false");
-    says(await ask("/v1/history?limit=-5"), 400, "a whole number");
-    says(await ask("/v1/groups/files%00x"), 404, "");
-    says(await act("pause", { colour: "red" }), 400, "colour");
+        assertResponse(await callApi(path + "?colour=red"), 400, "colour");
+    assertResponse(await callApi("/v1/events?observations=maybe"), 400, "true or false");
+    assertResponse(await callApi("/v1/history?limit=-5"), 400, "a whole number");
+    assertResponse(await callApi("/v1/groups/files%00x"), 404, "");
+    assertResponse(await act("pause", { colour: "red" }), 400, "colour");
 });
-await so("what belongs to another action, and what the path says, is no key of this one", async () => {
+await runTest("keys of another action, and keys that repeat the path, are refused", async () => {
     const { epoch } = await group();
-    says(await act("failover", { at: "+2h" }), 400, 'takes no \\"at\\"');
-    says(await act("failover", { cancel: true }), 400, 'takes no \\"cancel\\"');
-    says(await act("pause", { do: "failover" }), 400, "takes no");
-    says(await act("pause", { group: "other" }), 400, "takes no");
-    same((await group()).epoch, epoch, "its epoch");
+    assertResponse(await act("failover", { at: "+2h" }), 400, 'unknown key \\"at\\"');
+    assertResponse(await act("failover", { cancel: true }), 400, 'unknown key \\"cancel\\"');
+    assertResponse(await act("pause", { do: "failover" }), 400, "unknown key");
+    assertResponse(await act("pause", { group: "other" }), 400, "unknown key");
+    assertEqual((await group()).epoch, epoch, "its epoch");
 });
-await so("a reason is one line of text, whatever is in it", async () => {
-    same((await act("pause", { reason: "disk\n2026-12-20 grant \u001b[31mserver02\u0007\u009b2J" })).status, 200);
-    const said = command("history", "--limit", "1") + command("status");
-    if (!said.includes("disk 2026-12-20 grant  [31mserver02  2J")) throw new Error(said);
-    same((await act("resume", {})).status, 200);
+await runTest("control characters in a reason become spaces", async () => {
+    assertEqual((await act("pause", { reason: "disk\n2026-12-20 grant \u001b[31mserver02\u0007\u009b2J" })).status, 200);
+    const output = command("history", "--limit", "1") + command("status");
+    if (!output.includes("disk 2026-12-20 grant  [31mserver02  2J")) throw new Error(output);
+    assertEqual((await act("resume", {})).status, 200);
 });
-await so("broken JSON is refused with its line", async () =>
-    says(await ask("/v1/groups/files/pause", { body: '{"reason":\n"x' }), 400, "line 2"));
-await so("no body at all is told how one looks", async () =>
-    says(await ask("/v1/groups/files/pause", { body: "" }), 400, 'like {\\"reason'));
-await so("JSON that is no object, twice the same key, and no JSON are refused", async () => {
-    says(await ask("/v1/groups/files/pause", { body: "[]" }), 400, "object");
-    says(await ask("/v1/groups/files/pause", { body: '{"reason":"a","reason":"b"}' }), 400, "duplicate");
-    says(await ask("/v1/groups/files/pause", { body: "reason=x", headers: { "Content-Type": "text/plain" } }), 415, "application/json");
+await runTest("broken JSON is refused with its line", async () =>
+    assertResponse(await callApi("/v1/groups/files/pause", { body: '{"reason":\n"x' }), 400, "line 2"));
+await runTest("the error for an empty body shows an example", async () =>
+    assertResponse(await callApi("/v1/groups/files/pause", { body: "" }), 400, 'like {\\"reason'));
+await runTest("a non-object, a duplicate key and a non-JSON body are refused", async () => {
+    assertResponse(await callApi("/v1/groups/files/pause", { body: "[]" }), 400, "object");
+    assertResponse(await callApi("/v1/groups/files/pause", { body: '{"reason":"a","reason":"b"}' }), 400, "duplicate");
+    assertResponse(await callApi("/v1/groups/files/pause", { body: "reason=x", headers: { "Content-Type": "text/plain" } }), 415, "application/json");
 });
-await so("an action without a reason is refused", async () => says(await act("pause", { reason: " " }), 400, "reason"));
-await so("who decided on an older state is told so", async () =>
-    says(await act("failover", { epoch: (await group()).epoch - 1 }), 409, "has moved since you looked"));
-await so("a replayed request is not made again", async () => {
+await runTest("an action without a reason is refused", async () => assertResponse(await act("pause", { reason: " " }), 400, "reason"));
+await runTest("a request with an outdated epoch is refused", async () =>
+    assertResponse(await act("failover", { epoch: (await group()).epoch - 1 }), 409, "has moved since you read its status"));
+await runTest("a replayed request is not executed again", async () => {
     const headers = { "Idempotency-Key": "7c9e6679" };
-    same((await act("pause", {}, { headers })).status, 200);
-    same((await act("resume", {})).status, 200);
-    says(await act("pause", {}, { headers }), 409, "replayed");
-    same((await group()).paused, false, "paused");
+    assertEqual((await act("pause", {}, { headers })).status, 200);
+    assertEqual((await act("resume", {})).status, 200);
+    assertResponse(await act("pause", {}, { headers }), 409, "replayed");
+    assertEqual((await group()).paused, false, "paused");
 });
-await so("what only goes into the history is an event, too", async () => {
-    const first = await ask("/v1/events?group=files");
+await runTest("history-only records appear in the event stream", async () => {
+    const first = await callApi("/v1/events?group=files");
     const id = /^id: (\d+)$/m.exec(first.text)[1];
-    same((await act("drill", { cancel: true })).status, 200);
-    const next = await ask("/v1/events", { headers: { "Last-Event-ID": id } });
+    assertEqual((await act("drill", { cancel: true })).status, 200);
+    const next = await callApi("/v1/events", { headers: { "Last-Event-ID": id } });
     if (!next.text.includes("the planned drill is cancelled")) throw new Error(next.text.slice(0, 500));
 });
-await so("one that was refused may come again", async () => {
+await runTest("the idempotency key of a refused request can be reused", async () => {
     const headers = { "Idempotency-Key": "7c9e667a" };
-    says(await act("failover", { to: (await group()).active_node }, { headers }), 409, "");
-    same((await act("pause", {}, { headers })).status, 200);
-    same((await act("resume", {})).status, 200);
+    assertResponse(await act("failover", { to: (await group()).active_node }, { headers }), 409, "");
+    assertEqual((await act("pause", {}, { headers })).status, 200);
+    assertEqual((await act("resume", {})).status, 200);
 });
-await so("what is too large is refused", async () => {
-    says(await ask("/v1/reload", { body: JSON.stringify({ reason: "x".repeat(70000) }) }), 413, "64 KiB");
-    same((await ask("/v1/reload", { body: "x".repeat(200000) }).catch(() => ({ status: 413 }))).status, 413);
-    same((await ask("/healthz", { headers: { "X-Long": "x".repeat(15000) } })).status, 200);
-    const long = await ask("/healthz", { headers: { "X-Long": "x".repeat(40000) } }).catch(() => ({ status: 400 }));
+await runTest("oversized bodies and headers are refused", async () => {
+    assertResponse(await callApi("/v1/reload", { body: JSON.stringify({ reason: "x".repeat(70000) }) }), 413, "64 KiB");
+    assertEqual((await callApi("/v1/reload", { body: "x".repeat(200000) }).catch(() => ({ status: 413 }))).status, 413);
+    assertEqual((await callApi("/healthz", { headers: { "X-Long": "x".repeat(15000) } })).status, 200);
+    const long = await callApi("/healthz", { headers: { "X-Long": "x".repeat(40000) } }).catch(() => ({ status: 400 }));
     if (long.status < 400) throw new Error(`headers of 40 KB: ${long.status}`);
 });
 
 // ---- connections ----------------------------------------------------------------------------
 
-await so("nothing is said without TLS, or with an old one", async () => {
+await runTest("plain HTTP and TLS 1.1 get no response", async () => {
     const plain = net.connect(port, "127.0.0.1", () => plain.write("GET /healthz HTTP/1.0\r\n\r\n"));
-    let heard = "";
-    plain.on("data", part => (heard += part.toString("latin1")));
+    let received = "";
+    plain.on("data", part => (received += part.toString("latin1")));
     await closed(plain);
-    if (heard.includes("HTTP/")) throw new Error(heard);
+    if (received.includes("HTTP/")) throw new Error(received);
     const old = tls.connect({ port, host: "127.0.0.1", ca, servername: "localhost", minVersion: "TLSv1", maxVersion: "TLSv1.1", ciphers: "ALL:@SECLEVEL=0" });
     let shaken = false;
     old.on("secureConnect", () => (shaken = true));
     await closed(old);
-    same(shaken, false, "a handshake with TLS 1.1");
+    assertEqual(shaken, false, "a handshake with TLS 1.1");
 });
-await so("who never finishes a request is sent home", () => Promise.all(slow));
-await so("two thousand connections keep nobody from moving the service", async () => {
+await runTest("connections with unfinished requests time out", () => Promise.all(slow));
+await runTest("two thousand idle connections don't block a failover", async () => {
     const crowd = [];
     for (let i = 0; i < 2000; i++) crowd.push(net.connect(port, "127.0.0.1").on("error", () => {}).resume());
-    await steady();
+    await waitUntilSteady();
     const moved = await act("failover", { wait: true, to: "server02" });
-    same(moved.status, 200, moved.text);
-    same(command("status", "--json").includes('"active_node": "server02"'), true, "server02 holding it");
+    assertEqual(moved.status, 200, moved.text);
+    assertEqual(command("status", "--json").includes('"active_node": "server02"'), true, "server02 holding it");
     crowd.forEach(one => one.destroy());
 });
-await so("a stream tells what happens, and goes on where it ended", async () => {
-    const first = await ask("/v1/events?group=files");
+await runTest("an event stream resumes at Last-Event-ID", async () => {
+    const first = await callApi("/v1/events?group=files");
     const id = /^id: (\d+)$/m.exec(first.text)[1];
-    same((await act("pause", {})).status, 200);
-    const next = await ask("/v1/events", { headers: { "Last-Event-ID": id } });
+    assertEqual((await act("pause", {})).status, 200);
+    const next = await callApi("/v1/events", { headers: { "Last-Event-ID": id } });
     if (!next.text.includes("paused")) throw new Error(next.text.slice(0, 500));
-    same((await act("resume", {})).status, 200);
+    assertEqual((await act("resume", {})).status, 200);
 });
 
 writeFileSync(folder + "/asked", "");

@@ -1,6 +1,7 @@
 #!/bin/bash
-# The service was started by commands of its own, which work only for the user who has started it. In two reloads, the
-# administrator changes the login, and names a unit and another prefix length. Baton must still stop the old instance.
+# The service was started by custom commands, which work only for the user who started it. In two reloads, the
+# administrator changes the login, then configures a unit and another prefix length. Baton must still stop the old
+# instance.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The service was started by commands of its own. The administrator names a unit in their place and restarts batond.
-# Baton must not lose sight of the instance that runs.
+# The service was started by custom commands. The administrator configures a unit instead and restarts batond. Baton
+# must still track the running instance.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
 lab_up records
-# The client needs an address, so the unit brings its own, and announces it.
+# The client needs the floating address, so the unit adds and announces the address itself.
 address="$LAB_FLOATING/24 dev $LAB_INTERFACE"
 lab_each extend_unit Restart=on-failure RestartSec=5 "ExecStartPost=-ip address add $address" \
     "ExecStartPost=-arping -q -U -c 1 -I $LAB_INTERFACE $LAB_FLOATING" "ExecStopPost=-ip address del $address"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A unit does not start on server02. The reason is what the service has logged, not systemctl's advice to look there.
+# A unit fails to start on server02. Baton's error must quote the service's log, not systemctl's hint to run journalctl.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
@@ -9,9 +9,9 @@ lab_guard "${LAB_QUICK[@]}" start_attempts=1 deadline=5
 fails_with() { ! lab_baton failover --to server02 --wait && lab_baton history | grep -F "$1"; }
 extend_unit server02 'ExecStart=' "ExecStart=/bin/sh -c 'echo line 7: unknown option >&2; exit 1'"
 check "a failed start shows the journal" fails_with 'line 7: unknown option'
-check "and not the advice" not output_has journalctl
+check "the error omits the hint to run journalctl" not output_has journalctl
 require "server01 serves again" wait_for 60 lab_all_well server01
 
 extend_unit server02 Type=simple 'ExecStart=' "ExecStart=/bin/sh -c 'echo the licence has expired; exit 1'"
-check "so does a unit that fails after systemctl has returned" fails_with 'the licence has expired'
+check "a unit that fails after systemctl has returned also shows the journal" fails_with 'the licence has expired'
 check "server01 serves again" wait_for 60 lab_is_active server01

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Two groups name the same servers with different logins. Each group's commands must run under its own.
+# Two groups use the same servers with different logins. Each group's commands must run under that group's login.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"

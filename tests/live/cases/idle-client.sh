@@ -1,6 +1,6 @@
 #!/bin/bash
-# A client waits on an open connection, as one in IMAP IDLE does. After a planned move it must learn that the
-# connection has ended, so that it can connect again.
+# A client waits on an open connection, as in IMAP IDLE. A planned move must close that connection, so that the client
+# can reconnect.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# An idle group does not ask systemd at each status check, and still notices what no probe can see.
+# An idle group does not run systemctl at every status check, but still detects changes that no probe can see.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
@@ -13,14 +13,14 @@ lab_guard "${LAB_QUICK[@]}" every=0.3
 
 is_idle() { lab_on "$1" sh -c 'rm /run/asked; sleep 2; [ ! -e /run/asked ]'; }
 notices() { # WHAT SERVER COMMAND FILTER
-    require "systemd on $2 is left alone" wait_for 30 is_idle "$2"
+    require "systemctl is not run on idle $2" wait_for 30 is_idle "$2"
     lab_by_hand "$2" sh -c "$3"
     check "Baton notices $1" wait_for 10 lab_status ".nodes[] | select(.name == \"$2\") | $4"
 }
 
 lab_baton pause --reason "only watch" >/dev/null
 extend_unit server01 KillMode=none
-require "systemd on server02 is left alone" wait_for 30 is_idle server02
+require "systemctl is not run on idle server02" wait_for 30 is_idle server02
 lab_by_hand server02 ip address add "$LAB_FLOATING/32" dev lo || lab_broken "can't add the address"
 check "Baton removes an address from the standby" wait_for 10 not lab_has_address server02
 notices "a listener on the standby" server02 "${START_DAEMON% *} /tmp" '.listener != null'

@@ -1,5 +1,6 @@
 #!/bin/bash
-# A unit is replaced by a reload, and the old one serves on. Then the nodes get other names.
+# A reload replaces the unit while the old unit keeps running; then the nodes are renamed. A move must stop the old
+# unit.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
@@ -19,4 +20,4 @@ require "the group is resumed" lab_baton resume
 require "the standby is ready" wait_for 30 lab_is_in_state new_server02 Standby
 require "the service moves" lab_baton failover --wait
 check "the old unit is stopped" not lab_on server01 systemctl is-active records
-check "the new one runs" lab_on server02 systemctl is-active records2
+check "the new unit runs" lab_on server02 systemctl is-active records2

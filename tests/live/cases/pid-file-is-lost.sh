@@ -1,6 +1,6 @@
 #!/bin/bash
-# The pid file is lost, so the status command says "stopped". The stop command would still find the process. Baton must
-# run it before another server starts.
+# The PID file is lost, so the status command reports "stopped", although the stop command would still find the process.
+# Baton must run the stop command before another server starts.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"

@@ -1,16 +1,16 @@
 #!/bin/bash
-# The service runs outside its unit. When a person stops it, it closes its port first, and writes for ten more seconds.
+# The service runs outside its unit. When stopped, it closes its port but writes for ten more seconds. Baton must wait.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
 lab_up records
 lab_guard "${LAB_QUICK[@]}"
-status_says() { lab_baton status | grep -E "$1"; }
+status_matches() { lab_baton status | grep -E "$1"; }
 
 { lab_baton pause --reason "an upgrade" && lab_on server01 systemctl stop records &&
     lab_by_hand server01 sh -c "SHUTDOWN=10 $START_DAEMON" && wait_for 30 lab_served && lab_baton resume; } >/dev/null ||
     lab_broken "can't restart the service by hand"
-require "the process is named" wait_for 30 status_says 'pid [0-9]+ .* listens on port'
+require "status names the process" wait_for 30 status_matches 'pid [0-9]+ .* listens on port'
 lab_on server01 sh -c 'xargs kill </run/records.pid'
-check "it still counts without its port" wait_for 10 status_says 'has closed port'
-check "the client is served when it has ended" wait_for 60 lab_served
+check "the process is still tracked after its port has closed" wait_for 10 status_matches 'has closed port'
+check "the client is served after the process has exited" wait_for 60 lab_served

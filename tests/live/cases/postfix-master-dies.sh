@@ -1,6 +1,6 @@
 #!/bin/bash
-# Postfix's master process is killed. An smtpd that has a client survives, and keeps the listening socket open, so new
-# clients connect and get no greeting. The headline must say so, and the service must come back.
+# Postfix's master process is killed. An smtpd that has a client survives and keeps the listening socket open, so new
+# clients connect but get no greeting. The status headline must report the outage, and the service must recover.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# An administrator restarts the service with its own tool, as with pg_ctl. It answers, and its unit is inactive. Baton
-# must not start a second one.
+# An administrator restarts the service with its own tool, such as pg_ctl, so the service responds while its unit is
+# inactive. Baton must not start a second instance.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
@@ -15,7 +15,7 @@ try_to_move
 check "status names the process" wait_for 20 lab_status '.nodes[0].listener | test("record-server")'
 check "server02 was never started" test "$(service_writers | grep -c server02)" = 0
 
-# Neither ss nor the kernel's table can be read. The listener is hidden then, which does not prove that it is gone.
+# Break both ss and /proc/net/tcp. Baton then can't see the listener, and must not conclude that it is gone.
 lab_write server01 /usr/local/bin/awk 755 <<'END'
 #!/bin/sh
 case $* in */proc/net/tcp*) echo 'Permission denied' >&2 && exit 2 ;; esac

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The key opens only the forced command of `baton restrict`, and sudo runs nothing else. All that Baton does works,
-# although nothing was done before the list was written.
+# The ssh key and sudo allow only the forced command that `baton restrict` writes. All of Baton's operations must work,
+# although none had run before the allowlist was written.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
@@ -14,31 +14,31 @@ restrict() {
         lab_on "$1" sh -c "sed -i 's|^|restrict,command=\"$only\" |' ~admin/.ssh/authorized_keys"
 }
 require "the forced command is written" lab_baton restrict "$LAB_DIR/only" "${config[@]}"
-check "that has not touched the service" started_once
-require "it is installed" lab_each restrict
-check "the key opens nothing else" not lab_ssh server01 id
+check "baton restrict has not touched the service" started_once
+require "the forced command is installed" lab_each restrict
+check "the key allows no other command" not lab_ssh server01 id
 
 lab_start_batond
-require "Baton takes charge" wait_for 60 lab_all_well server01
+require "Baton adopts the service" wait_for 60 lab_all_well server01
 lab_baton preflight "${config[@]}" >/dev/null
 lab_kill_service server01
-check "a restart in place" wait_for 60 lab_log_has 'restart in place done'
+check "a restart in place works" wait_for 60 lab_log_has 'restart in place done'
 extend_unit server02 'ExecStartPre=/bin/sh -c "echo no disk; ! mkdir /run/once"'
 require "all is well" wait_for 60 lab_all_well server01
-check "a move whose first start fails" lab_baton failover --wait
+check "a move succeeds although its first start fails" lab_baton failover --wait
 check "the journal was read" lab_log_has 'no disk'
 refused_nothing() { ! lab_on "$1" journalctl -q -t baton-node --since "@${since:-0}" | grep .; }
 check "nothing was refused" lab_each refused_nothing
 
-# The list for a new configuration must still allow the stop of what runs.
+# The allowlist for a new configuration must still allow stopping the running instance.
 update() { lab_write "$1" $only 755 <"$LAB_DIR/only"; }
 (use_own_commands && lab_configure "${LAB_QUICK[@]}")
-require "the list is written again" lab_baton restrict "$LAB_DIR/only" "${config[@]}"
+require "the allowlist is written again" lab_baton restrict "$LAB_DIR/only" "${config[@]}"
 lab_stop_batond && lab_each update && since=$EPOCHREALTIME && lab_start_batond || lab_broken "can't install the list"
 require "the unit is still seen" wait_for 60 lab_all_well server02
-check "and stopped" lab_baton failback --wait
+check "the old unit is stopped by a failback" lab_baton failback --wait
 check "nothing was refused since" lab_each refused_nothing
 
 lab_configure "${LAB_QUICK[@]}" unit=other.service
-check "preflight fails for a configuration that the list does not know" not lab_baton preflight "${config[@]}"
-check "and says what to do" output_has "baton restrict"
+check "preflight fails for a configuration that the allowlist does not cover" not lab_baton preflight "${config[@]}"
+check "preflight advises baton restrict" output_has "baton restrict"

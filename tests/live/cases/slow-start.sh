@@ -1,5 +1,5 @@
 #!/bin/bash
-# The data have grown, and a start takes 45 s, which the unit allows. Baton must wait for it.
+# A start takes 45 s, which the unit's timeout allows. Baton must wait for the start to finish.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"
@@ -9,4 +9,4 @@ lab_guard "${LAB_QUICK[@]}"
 
 require "a planned move succeeds" lab_baton failover --wait
 check "server02 serves" wait_for 30 lab_is_active server02
-check "its first start was kept" test "$(service_writers | grep -c server02)" = 1
+check "the service was started only once on server02" test "$(service_writers | grep -c server02)" = 1

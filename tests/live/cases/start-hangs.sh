@@ -1,6 +1,6 @@
 #!/bin/bash
-# The unit stays "activating" on the target of a move, which answers by ssh all the time. After the deadline Baton must
-# stop the unit there and go back.
+# The unit hangs in "activating" on the target of a move, which stays reachable by ssh. After the deadline Baton must
+# stop the unit on the target and move the service back.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/common"
 lab_enter systemd "$@"

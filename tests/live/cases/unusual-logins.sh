@@ -1,5 +1,5 @@
 #!/bin/bash
-# The login shells are tcsh and fish. They print a greeting, and speak German. Baton moves the service all the same.
+# The login shells are tcsh and fish, with a login message and a German locale. Baton must still move the service.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" tcsh fish locale-gen
 # shellcheck source=tests/live/cases/common

@@ -1,8 +1,6 @@
 #!/bin/bash
-# A new group comes as a file in conf.d and a reload, and the old groups are left alone: with one
-# controller, with two that share the groups, and with a Baton on every node.
-#
-#   conf-d.sh BUILD_DIRECTORY
+# Adds groups through files in conf.d and a reload, and checks that the existing groups are not disturbed. Covers a
+# single controller, two controllers that share the groups, and peer mode.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -18,14 +16,14 @@ store='<etcd><endpoint url="http://127.0.0.1:2379"/></etcd>'
 # The other processes end with the namespace.
 trap 'kill -9 "${running[@]}" 2>/dev/null; clean_up' EXIT
 
-ok() { # WHAT COMMAND…: within 30 s
+ok() { # TITLE COMMAND…: must succeed within 30 s
     local what=$1
     shift
     wait_for 30 "$@" || fail "FAILED: $what; $(cat "$work/said" 2>&1)"
     passed=$((passed + 1))
 }
 
-add() { # GROUP N…: its file, for each of these batonds
+add() { # GROUP DAEMON…: writes the group's file for each of these daemons
     local group=$1 n
     shift
     mkdir -p "$work/nodes/$group"
@@ -42,7 +40,7 @@ XML
     done
 }
 
-start() { # N ELEMENT
+start() { # DAEMON XML_ELEMENT
     cat >"$work/$1/baton.xml" <<XML
 <baton>
   <state directory="state"/><control socket="control.sock"/><api enabled="no"/>
@@ -59,20 +57,20 @@ end_all() {
     running=()
 }
 
-of() { # N WORD…
+of() { # DAEMON ARGUMENT…: runs baton against that daemon
     local n=$1
     shift
     BATON_SOCKET=$work/$n/control.sock timeout 60 "$build/tools/baton/baton" "$@" 2>&1
 }
 reloads() { of "$1" reload >"$work/said"; }
 refuses() { ! reloads "$1" && grep -qF -- "$2" "$work/said"; }
-watched() { # N…: the groups that have an active node, in one line
+watched() { # DAEMON…: prints the groups that have an active node, on one line
     local n
     for n in "$@"; do
         of "$n" status --json | jq -r '.groups[] | select(.active_node != null) | .name' 2>/dev/null
     done | sort | xargs
 }
-watch() { [ "$(watched "${@:2}")" = "$1" ]; } # GROUPS N…
+watch() { [ "$(watched "${@:2}")" = "$1" ]; } # GROUPS DAEMON…
 was_reloaded() { of "$1" history "$2" | grep -q "reload by"; }
 left_alone() { ! was_reloaded "$@"; }
 only_on() { [ "$(cd "$work/nodes/$1" && echo ./*.up)" = "./$2.up" ]; }
@@ -85,22 +83,22 @@ alone() {
     add web one
     add db one
     echo '<group name="x"><polcy/></group>' >"$work/one/conf.d/x.xml"
-    ok "a wrong file is named" refuses one "conf.d/x.xml:1: unknown element <polcy>"
-    ok "... and no group is taken" watch mail one
+    ok "the error names the invalid file" refuses one "conf.d/x.xml:1: unknown element <polcy>"
+    ok "... and no group is added" watch mail one
     install -m 600 /dev/null "$work/one/token"
     echo '<baton><secret name="s" file="../token"/></baton>' >"$work/one/conf.d/x.xml"
-    ok "a reload" reloads one
-    ok "... brings the new groups" watch "db mail web" one
-    ok "... and leaves the old one alone" left_alone one mail
-    ok "... and is in a new one's history" was_reloaded one web
+    ok "a reload succeeds" reloads one
+    ok "... adds the new groups" watch "db mail web" one
+    ok "... and does not reload the old group" left_alone one mail
+    ok "... and appears in a new group's history" was_reloaded one web
     ok "a new group fails over" fails_over web
     sed -i 's/"0.5"/"0.4"/' "$work/one/conf.d/db.xml"
     ok "a changed group is reloaded" reloads one
-    ok "... alone" left_alone one mail
-    ok "a reload without a change" reloads one
-    ok "... is for all groups" was_reloaded one mail
+    ok "... and no other group is" left_alone one mail
+    ok "a reload without a change succeeds" reloads one
+    ok "... and reloads all groups" was_reloaded one mail
     rm "$work/one/conf.d/db.xml"
-    ok "a removed group is refused" refuses one "conf.d/db.xml: group db is gone"
+    ok "a removed group is refused" refuses one "conf.d/db.xml: group db was removed"
     end_all
 }
 
@@ -114,9 +112,9 @@ controllers() {
     for n in c1 c2; do start $n "<controllers self=\"$n\" renew=\"500ms\">$store</controllers>"; done
     ok "two controllers share four groups" both_have_some
     for group in a1 a2 a3; do add $group c1 c2; done
-    ok "one of them reloads" reloads c1
-    ok "... and the other one says that they differ" differ c2
-    ok "the other one reloads" reloads c2
+    ok "one controller reloads" reloads c1
+    ok "... and the other reports that the configurations differ" differ c2
+    ok "the other controller reloads" reloads c2
     ok "... and each group is watched once" watch "a1 a2 a3 g1 g2 g3 g4" c1 c2
     ok "... and they agree again" agree
     ok "a new group fails over" fails_over a1
@@ -124,13 +122,13 @@ controllers() {
     ok "an old group was left alone" left_alone c2 "$theirs"
     ok "... and fails over" fails_over "$theirs"
     sed -i s/127.0.0.1/127.0.0.9/ "$work/c1/conf.d/"*.xml
-    ok "another machine is refused" refuses c1 "now names another machine"
+    ok "a changed node address is refused" refuses c1 "now names another machine"
     sed -i s/127.0.0.9/127.0.0.1/ "$work/c1/conf.d/"*.xml
     sed 's/name = "service", start/name = "other", start/' "$here/files.lua" >"$work/other.lua"
     sed -i "s,$here/files.lua,$work/other.lua," "$work/c1/conf.d/$theirs.xml"
-    ok "another resource in the other one's group is accepted" reloads c1
+    ok "a changed resource in the other controller's group is accepted" reloads c1
     sed -i s/500ms/600ms/ "$work/c2/baton.xml"
-    ok "another lease is refused" refuses c2 "<controllers> has changed"
+    ok "a changed lease interval is refused" refuses c2 "<controllers> has changed"
     end_all
 }
 
@@ -138,7 +136,7 @@ never_stopped() { only_on p1 server01 && only_on p2 server01 && ! grep -q event=
 
 peers() {
     local n
-    # A peer stops what runs on its node unless etcd answers within `settle`. files.lua's own is 0.3 s.
+    # A peer stops its local service unless etcd responds within `settle`, which is only 0.3 s in files.lua.
     reach='' settings='<set name="settle" value="10"/>'
     add p1 server01 server02
     for n in server01 server02; do
@@ -161,7 +159,7 @@ peers() {
 umask 022
 mkdir -p "$work/hooks"
 cp -R "$here/../../../lua" "$work/" && chmod -R go-w "$work/lua" "$here/files.lua"
-# In memory: a store that waits for a busy disk is another story.
+# Keep etcd's data in memory, so that a busy disk can't affect the test.
 mkdir "$work/etcd" && mount -t tmpfs -o size=256m tmpfs "$work/etcd" && mounted=$work/etcd
 etcd --data-dir "$work/etcd" --logger zap --log-level error >"$work/etcd.log" 2>&1 &
 disown

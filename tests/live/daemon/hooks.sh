@@ -1,8 +1,6 @@
 #!/bin/bash
-# Hooks that do all that they should not, under a real batond: the service moves all the same, those
-# behind them are run, and nothing of them is left.
-#
-#   hooks-hostile.sh BUILD_DIRECTORY
+# Runs misbehaving hooks under a real batond: the service must still move, later hooks must still run, and no hook
+# process may be left behind.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -16,7 +14,7 @@ pass() {
     passed=$((passed + 1))
 }
 
-# hook EVENT NAME LINE…: whatever it starts can be told by its environment.
+# hook EVENT NAME LINE…: installs a hook. Its processes can be identified by HOSTILE in their environment.
 hook() {
     local event=$1 name=$2
     shift 2
@@ -26,7 +24,7 @@ hook() {
     chmod 755 "$work/hooks/$event.d/$name"
 }
 
-left() { # how many processes of hooks there are
+left() { # prints the number of hook processes
     grep -lzxF "HOSTILE=$work" /proc/[0-9]*/environ 2>/dev/null | wc -l
 }
 none_left() { [ "$(left)" = 0 ]; }
@@ -46,7 +44,7 @@ begin() {
     wait_for 60 owner_is server01 || fail "server01 is not adopted"
 }
 
-# ---- One that hangs does not hold up the move, and does not outlive a daemon that is killed ----
+# ---- A hanging hook does not delay the move, and does not outlive a killed daemon -------------
 
 fresh 60s
 hook failover 10-hangs "trap '' TERM HUP" 'setsid -f sleep 600' 'sleep 600 &' 'touch hangs' 'kill -STOP 0'
@@ -54,13 +52,13 @@ begin
 rm "$work/nodes/server01.ok"
 wait_for 60 is_there hangs || fail "the hook is not run"
 wait_for 50 owner_is server02 || fail "the service does not move while a hook hangs"
-[ "$(left)" -ge 3 ] || fail "the hook has ended before its time"
+[ "$(left)" -ge 3 ] || fail "the hook has ended too early"
 pass
 stop_daemon
 wait_for 20 none_left || fail "$(left) processes of a hook are left after the end of the daemon"
 pass
 
-# ---- All at once -------------------------------------------------------------------------------
+# ---- Many misbehaving hooks for one event -------------------------------------------------------
 
 fresh 2s
 hook failover 10-hangs "trap '' TERM HUP INT" 'while :; do sleep 600; done'
@@ -81,88 +79,88 @@ rm "$work/nodes/server01.ok"
 wait_for 60 owner_is server02 || fail "the service does not move beside such hooks"
 wait_for 60 is_there failover.told || fail "the last hook of the event is not run"
 wait_for 60 is_there completed.told || fail "the hooks of the next event are not run"
-! is_there never || fail "one that others may write, or that is not executable, was run"
+! is_there never || fail "a world-writable or non-executable hook was run"
 wait_for 20 none_left || fail "$(left) processes of hooks are left"
 pass
 for words in '10-hangs: timed out after' '11-floods: timed out after' '14-crashes: killed by signal 11' \
     '15-is-deaf: timed out after' '16-stops: timed out after' '18-no-shell: can'"'"'t be run: its interpreter' \
-    'can be written by everybody (mode 0777): chmod go-w ' '20-nowhere: refused: it leads to no file'; do
+    'can be written by everybody (mode 0777): chmod go-w ' '20-nowhere: refused: the link'"'"'s target is missing'; do
     logged "$words" || fail "the log does not say: $words"
 done
 pass
 
-# The table says the same, and has what a policy may ask for by a name.
+# `baton hooks` reports the same problems, and lists custom events that a policy may run.
 mkdir "$work/hooks/flush-cache.d"
-! ask hooks --config "$work/baton.xml" >"$work/table" || fail "baton hooks finds nothing wrong"
+! run_baton hooks --config "$work/baton.xml" >"$work/table" || fail "baton hooks finds nothing wrong"
 for words in '18-no-shell: its interpreter /no/such/shell is missing' '19-open: ' '20-nowhere: ' \
-    'flush-cache' 'a policy asks for it by its name'; do
+    'flush-cache' 'custom event, run by a policy'; do
     grep -qF -- "$words" "$work/table" || fail "baton hooks does not say: $words: $(cat "$work/table")"
 done
 pass
 
-# ---- Those that are asked --------------------------------------------------------------------
+# ---- Hooks that approve a move -----------------------------------------------------------------
 
 hook before-move 10-hangs "trap '' TERM" 'while :; do sleep 600; done'
 touch "$work/nodes/server01.ok"
-wait_for 60 eval 'ask status --json | jq -e ".groups[0].nodes[] | select(.name == \"server01\") | .state == \"Standby\"" >/dev/null' ||
-    fail "server01 is not well again"
-! ask failover files --wait || fail "a planned move is made though its hook hangs"
-owner_is server02 || fail "a move that is not made has changed something"
-wait_for 20 none_left || fail "$(left) processes of a hook that was asked are left"
+wait_for 60 eval 'run_baton status --json | jq -e ".groups[0].nodes[] | select(.name == \"server01\") | .state == \"Standby\"" >/dev/null' ||
+    fail "server01 does not become a standby again"
+! run_baton failover files --wait || fail "a planned move is made though its hook hangs"
+owner_is server02 || fail "a refused move has changed the active node"
+wait_for 20 none_left || fail "$(left) processes of a before-move hook are left"
 hook before-move 10-hangs 'setsid -f sleep 600' 'exit 0'
-ask failover files --wait || fail "a planned move is not made though its hook says yes"
+run_baton failover files --wait || fail "a planned move is refused though its hook approves"
 wait_for 20 owner_is server01 || fail "a planned move has not moved the service"
-wait_for 20 none_left || fail "$(left) processes of a hook that said yes are left"
+wait_for 20 none_left || fail "$(left) processes of an approving hook are left"
 pass
 
 # ---- baton hooks test --------------------------------------------------------------------------
 
 try_event() { # ARGUMENT…: the JSON of baton hooks test
-    ask hooks test --config "$work/baton.xml" --json "$@" >"$work/try.json"
+    run_baton hooks test --config "$work/baton.xml" --json "$@" >"$work/try.json"
 }
 try_is() { jq -e "$1" "$work/try.json" >/dev/null || fail "baton hooks test: not so: $1: $(cat "$work/try.json")"; }
 
-# With a daemon that is not root they run as its user.
+# If batond is not root, hooks run as batond's user.
 fresh 30s
 as_nobody=(setpriv --reuid=nobody --regid=nogroup --clear-groups)
 if [ "$(id -u)" = 0 ] && "${as_nobody[@]}" test -x "$build/core/programs/batond/batond" -a -r "$here/files.lua"; then
     mkdir "$work/state"
     chown -R nobody "$work/nodes" "$work/state"
-    rm -f "$work/control.sock" # root's, of the last one
+    rm -f "$work/control.sock" # left by the previous daemon, and owned by root
     chmod 1777 "$work"
 else
     as_nobody=()
 fi
 start_daemon daemon.log "${as_nobody[@]}"
 wait_for 60 owner_is server01 || fail "server01 is not adopted"
-ask failover files --wait || fail "no planned move"
+run_baton failover files --wait || fail "no planned move"
 hook blocked 10-good 'id -un; echo "$BATON_ACTIVE_NODE $BATON_TEST"'
-try_event blocked || fail "a hook that ends well fails in a test"
+try_event blocked || fail "baton hooks test fails for a hook that succeeds"
 try_is '.ok and .hooks[0].code == 0 and .active_node == "server02"'
 try_is ".hooks[0].out == \"$(stat -c %U "/proc/$daemon")\\nserver02 yes\\n\""
 hook blocked 20-bad 'echo "no route" >&2; exit 75'
-! try_event blocked || fail "a hook that fails is fine in a test"
+! try_event blocked || fail "baton hooks test passes for a hook that fails"
 try_is '(.ok | not) and .hooks[1].code == 75 and .hooks[1].err == "no route\n"'
 hook fence 10-fence 'touch nodes/fenced'
 ! try_event fence server01 || fail "a fence is run by a test"
 ! is_there nodes/fenced || fail "a test has fenced"
 try_is '.error.code == "refused"'
-try_event fence server01 --really || fail "a fence is not run where that is really wanted"
-is_there nodes/fenced || fail "a fence that is really wanted does nothing"
-! try_event paused || fail "an event without a hook is fine in a test"
+try_event fence server01 --really || fail "baton hooks test --really fails for a fence hook"
+is_there nodes/fenced || fail "baton hooks test --really does not run the fence hook"
+! try_event paused || fail "baton hooks test passes for an event without a hook"
 pass
 
-# ---- The ready ones know when it is over -------------------------------------------------------
+# ---- is_end_event, used by the bundled hooks, detects the end of an incident -------------------
 
 # shellcheck disable=SC2016  # for the hook
-over='. "'$here'/../../../hooks/lib/common.sh"; is_over && touch "$BATON_EVENT.over"'
+over='. "'$here'/../../../hooks/lib/common.sh"; is_end_event && touch "$BATON_EVENT.over"'
 hook unexpected-instance 10-over "$over"
 hook remediation 10-over "$over"
 touch "$work/nodes/server01.up"
-wait_for 60 is_there unexpected-instance.over || fail "that a rogue is stopped is not known"
-# A service that dies so soon after its start is moved, if another node can take it.
-ask maintenance files server01 --reason test >/dev/null || fail "no maintenance"
+wait_for 60 is_there unexpected-instance.over || fail "is_end_event misses the stop of an unexpected instance"
+# A service that fails this soon after its start would be moved, so put the other node into maintenance.
+run_baton maintenance files server01 --reason test >/dev/null || fail "no maintenance"
 rm "$work/nodes/server02.up"
-wait_for 60 is_there remediation.over || fail "that a remediation is done is not known"
+wait_for 60 is_there remediation.over || fail "is_end_event misses the end of a remediation"
 pass
 echo "$passed passed, 0 failed"

@@ -8,7 +8,7 @@ lab_guard "${LAB_QUICK[@]}"
 
 has_settled() { lab_status 'all(.nodes[].probes[]; .resting or .status == "ok") and all(.readiness.checks[]; .since)'; }
 share_probes='first(.nodes[0].probes[] | select(.name == "share")).run'
-# A spare ssh connection of the start is closed after a minute. A new login would still show in the journal.
+# A spare ssh connection from startup closes after a minute, so logouts are ignored. A new login would still show.
 footprint() {
     local host
     lab_log
@@ -23,5 +23,5 @@ has_no_probe_file() { [ -z "$(lab_on server01 find "$LAB_SHARE" -name '.baton-??
 require "all probes and checks have run" wait_for 90 has_settled
 footprint >"$LAB_DIR/footprint"
 require "the share is probed 15 more times" wait_for 90 lab_status "$share_probes >= $(lab_status "$share_probes") + 15"
-check "nothing has grown" diff "$LAB_DIR/footprint" <(footprint)
+check "logs and files have not grown" diff "$LAB_DIR/footprint" <(footprint)
 check "the probe leaves no file on the share" wait_for 10 has_no_probe_file

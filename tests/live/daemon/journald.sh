@@ -1,7 +1,5 @@
 #!/bin/bash
-# A real journald, with a /run of its own, finds the lines of batond and of the guardian by their fields.
-#
-#   journald.sh BUILD_DIRECTORY
+# Runs a real journald with a private /run, and queries the log entries of batond and the guardian by their fields.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -14,7 +12,7 @@ ip link set lo up || exit 2
 . "$(dirname "$0")/../support/files-lab"
 passed=0
 
-ok() { # WHAT COMMAND…: within 30 s
+ok() { # TITLE COMMAND…: must succeed within 30 s
     local what=$1
     shift
     wait_for 30 "$@" || fail "FAILED: $what; $(journalctl --no-pager -n 30 2>&1)"
@@ -28,7 +26,7 @@ configure() { # GROUP ELEMENTS
     sed -i "s/name=\"files\"/name=\"$1\"/; s,<baton>,&<api enabled=\"no\"/>$2," "$work/baton.xml"
 }
 
-# Nothing of this may reach the journal, the kernel's log or the /dev/log of the machine.
+# The test must not write to this machine's journal, kernel log or /dev/log.
 echo 0123456789abcdef0123456789abcdef >"$work/id"
 mount --bind "$work/id" /etc/machine-id && mount --bind /dev/null /dev/kmsg 2>/dev/null
 mount -t tmpfs tmpfs /run && mount -t tmpfs tmpfs /var/log && mount -t tmpfs tmpfs /etc/systemd || exit 2
@@ -49,14 +47,14 @@ ok "a line is found by its group" finds '^level=info group=mail .*event=adopted'
 ok "... by its program and its event" finds group=mail -t batond BATON_EVENT=adopted
 ok "... by its node" finds node=server02 BATON_NODE=server02
 ok "... and no other node's" lacks node=server01 BATON_NODE=server02
-ok "a line about no group is there" finds 'ready: 1 group' -t batond
+ok "a line without a group is logged" finds 'ready: 1 group' -t batond
 ok "... without the field" lacks 'ready: 1 group' BATON_GROUP=mail
 rm "$work/nodes/server01.ok"
 ok "a warning has its priority" finds event=failover BATON_GROUP=mail PRIORITY=4
 ok "nothing is written twice" test ! -s "$work/mail.log"
 stop_daemon
 
-# Standard error leads to the journal, and JOURNAL_STREAM says so, as for a service of systemd.
+# Runs a command like a systemd service: stderr goes to the journal, and JOURNAL_STREAM is set accordingly.
 as_service() {
     # shellcheck disable=SC2016  # for the inner shell
     exec systemd-cat sh -c 'JOURNAL_STREAM=$(stat -L -c %d:%i /proc/$$/fd/2) exec "$@"' sh "$@"
@@ -64,7 +62,7 @@ as_service() {
 
 configure redirected ''
 JOURNAL_STREAM=1:1 start_daemon redirected.log
-ok "a standard error that leads to a file stays there" grep -qs '^time=.* group=redirected' "$work/redirected.log"
+ok "stderr that is redirected to a file is still used" grep -qs '^time=.* group=redirected' "$work/redirected.log"
 stop_daemon
 
 etcd --data-dir /run/etcd --logger zap --log-level error >"$work/etcd.out" 2>&1 &
@@ -78,8 +76,8 @@ rm "$work/nodes/server01.up"
 start_daemon web.log as_service
 
 ok "a service has fields without any <log>" finds '^level=info group=web' BATON_GROUP=web
-ok "a first start without the other peer is ordered" ask failover web
-ok "it owns the group" owner_is server01
+ok "a first start without the other peer can be requested" run_baton failover web
+ok "server01 owns the group" owner_is server01
 stop_daemon
 ok "the guardian's lines have the group, too" finds 'the service is stopped' -t baton-guardian BATON_GROUP=web
 

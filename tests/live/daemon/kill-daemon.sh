@@ -1,19 +1,18 @@
 #!/bin/bash
-# Kill the real daemon at each of its journal writes, from its start through a whole failover
-# and failback, start it again, and see that exactly one node serves in the end, that epochs
-# only rise and that the history has no gap. With BATON_TEST_LONG=1 again and again, 1000 times.
+# Kills a real batond at each of its journal writes, from startup through a failover and a failback, and restarts it.
+# Exactly one node must run the service afterwards, epochs must only increase, and the history must have no gap.
+# BATON_TEST_LONG=1 repeats this for 1000 kills.
 #
-# kill_at_write.c does it at the N-th fsync or fdatasync, for N = 1, 2, … until a run gets through.
-# Needs no root and no network.
+# kill_at_write.c kills at the N-th fsync or fdatasync, for N = 1, 2, … until a run completes. Needs no root or network.
 #
-#   kill-daemon.sh BUILD_DIRECTORY [STEP [KILLS]]    every STEP-th write only, default 1; at least
-#                                                    KILLS times, default once through
+#   kill-daemon.sh BUILD_DIRECTORY [STEP [KILLS]]    STEP: only every STEP-th write, default 1
+#                                                    KILLS: minimum number of kills, default one pass
 set -u -o pipefail
 
 build=$(cd "$1" && pwd) || exit 2
 step=${2:-1} wanted=${3:-1}
 
-# Four daemons at a time, each with files of its own, and with fewer probes.
+# Run four daemons in parallel, each with its own files and a longer probe interval.
 if [ -n "${BATON_TEST_LONG:-}" ] && [ $# -eq 1 ]; then
     printf '%s\n' 250 250 250 250 | every=0.2 xargs -P 4 -n 1 "$0" "$build" 1 |
         awk '{ print; kills += $2 } END { print "killed " kills " times in all"; exit kills < 1000 }'
@@ -33,8 +32,8 @@ gone_or_on() {
 }
 
 # shellcheck disable=SC2317
-fit_again() {
-    gone || ask status --json | jq -e '.groups[0].nodes[0].healthy == "yes"' >/dev/null
+is_healthy_again() {
+    gone || run_baton status --json | jq -e '.groups[0].nodes[0].healthy == "yes"' >/dev/null
 }
 
 # shellcheck disable=SC2317
@@ -42,7 +41,7 @@ one_serves() {
     owner_is server01 || owner_is server02
 }
 
-# Kills at write N, of a failover and then of a failback; false where it got through.
+# Kills batond at write N of a failover and a failback. False if both finished before write N.
 kill_at() { # N
     local n=$1 end=server02
     rm -rf "$work/state" "$work/control.sock"
@@ -54,12 +53,12 @@ kill_at() { # N
     wait_for 20 gone_or_on server02 || fail "kill at write $n: neither killed nor moved"
     if ! gone; then
         touch "$work/nodes/server01.ok"
-        wait_for 20 fit_again || fail "kill at write $n: server01 is not healthy again"
-        ask failback files --reason "back again" >/dev/null
+        wait_for 20 is_healthy_again || fail "kill at write $n: server01 is not healthy again"
+        run_baton failback files --reason "back again" >/dev/null
         wait_for 20 gone_or_on server01 || fail "kill at write $n: neither killed nor moved back"
         end=either
     fi
-    [ "$(serving)" -le 1 ] || fail "kill at write $n: two nodes serve"
+    [ "$(count_running)" -le 1 ] || fail "kill at write $n: two nodes serve"
     gone || return 1
     start_daemon second.log
     if [ $end = either ]; then
@@ -76,11 +75,11 @@ while :; do
         kills=$((kills + 1))
         check_history
     else
-        writes=$n n=0 # that one may still come, and kill it
+        writes=$n n=0 # write N may still occur and kill this daemon
     fi
     stop_daemon
     [ $writes -eq 0 ] || [ $kills -lt "$wanted" ] || break
-    [ $n -lt 500 ] || fail "it never gets through"
+    [ $n -lt 500 ] || fail "no run completes within 500 writes"
 done
 [ $writes -gt 5 ] || fail "only $((writes - 1)) writes were seen: was $build/tests/live/libkill_at_write.so loaded?"
 echo "killed $kills times, at each of $((writes - 1)) journal writes, and one node served in the end"

@@ -1,7 +1,5 @@
 #!/bin/bash
-# What is told of many groups comes in pieces: each of them is there, and once. Needs no root.
-#
-#   many-groups.sh BUILD_DIRECTORY
+# Replies about many groups are paginated: each group must appear exactly once. Needs no root.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -9,7 +7,7 @@ count=120 passed=0 failed=0
 # shellcheck source=tests/live/support/files-lab
 . "$(dirname "$0")/../support/files-lab"
 
-so() { # WHAT WANTED IS
+check_equal() { # TITLE EXPECTED ACTUAL
     if [ "$2" = "$3" ]; then
         passed=$((passed + 1))
     else
@@ -52,11 +50,11 @@ names=$(seq -f 'group%g' $count)
 
 start_daemon batond.log
 wait_for 60 [ -S "$work/control.sock" ] || fail "batond does not run"
-so "baton status --json" "$names" "$(ask status --json | jq -r '.groups[].name, .after // empty')"
-so "baton status" $count "$(ask status | grep -c '^group')"
-so "baton status GROUP, of the last ones" "group$count" "$(ask status group$count --json | jq -r '.groups[].name')"
-so "baton metrics" "$names" "$(ask metrics | sed -n 's/^baton_lua_memory_max_bytes{group="\(.*\)"}.*/\1/p')"
-so "baton check" $count "$(ask check --json | jq '.groups | length')"
+check_equal "baton status --json" "$names" "$(run_baton status --json | jq -r '.groups[].name, .after // empty')"
+check_equal "baton status" $count "$(run_baton status | grep -c '^group')"
+check_equal "baton status GROUP, for the last group" "group$count" "$(run_baton status group$count --json | jq -r '.groups[].name')"
+check_equal "baton metrics" "$names" "$(run_baton metrics | sed -n 's/^baton_lua_memory_max_bytes{group="\(.*\)"}.*/\1/p')"
+check_equal "baton check" $count "$(run_baton check --json | jq '.groups | length')"
 
 echo "$passed passed, $failed failed"
 [ $failed -eq 0 ]

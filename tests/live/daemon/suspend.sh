@@ -1,8 +1,6 @@
 #!/bin/bash
-# A real daemon that stood still, and one whose clock is set: it notices, believes nothing of what
-# it knew before, moves nothing on it, and is steady again soon.
-#
-#   stands-still.sh BUILD_DIRECTORY
+# Suspends a real batond, and steps its clock. batond must detect the suspension, discard its stale observations, move
+# nothing, and soon be stable again.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -21,18 +19,18 @@ logged() {
 }
 
 # shellcheck disable=SC2317
-all_fit() {
-    ask status --json | jq -e '[.groups[0].nodes[].healthy] | all(. == "yes")' >/dev/null
+all_healthy() {
+    run_baton status --json | jq -e '[.groups[0].nodes[].healthy] | all(. == "yes")' >/dev/null
 }
 
 moves() {
-    ask history --json --limit 5000 | jq '(if type == "array" then . else .rows end)
-        | map(select(.kind == "plan-begin" or .kind == "grant")) | length'
+    run_baton history --json --limit 5000 | jq '(if type == "array" then . else .rows end)
+        | map(select(.kind == "move-begin" or .kind == "grant")) | length'
 }
 
 stand_still() { # SECONDS
     kill -STOP "$daemon"
-    sleep "$1" # this is the stall itself
+    sleep "$1" # the suspension
     kill -CONT "$daemon"
 }
 
@@ -40,36 +38,36 @@ fresh_nodes
 export BATON_STEP_CLOCK=$work/clock
 start_daemon first.log env LD_PRELOAD="$build/tests/live/libstep_clock.so"
 wait_for 20 owner_is server01 || fail "server01 is not adopted"
-wait_for 20 all_fit || fail "not all are healthy"
+wait_for 20 all_healthy || fail "not all are healthy"
 before=$(moves)
 
 stand_still 3
-wait_for 20 logged 'event=stale .*stood still' || fail "nobody noticed that it stood still"
-wait_for 20 all_fit || fail "not steady again"
-owner_is server01 || fail "server01 holds it no more"
+wait_for 20 logged 'event=stale .*was suspended' || fail "batond did not detect the suspension"
+wait_for 20 all_healthy || fail "not steady again"
+owner_is server01 || fail "server01 no longer owns the group"
 [ "$(moves)" = "$before" ] || fail "something was moved"
-ok "it stood still for 3 s: noticed, all asked anew, nothing moved"
+ok "a suspension of 3 s was detected, all nodes were checked again, and nothing moved"
 
-probes() { # made until now
-    ask metrics | awk '/^baton_probe_observations_total/ { n += $2 } END { print n + 0 }'
+probes() { # prints the total number of probe runs
+    run_baton metrics | awk '/^baton_probe_observations_total/ { n += $2 } END { print n + 0 }'
 }
 
 # shellcheck disable=SC2317
-looked_around() { # SINCE
+has_probed_more() { # SINCE
     [ "$(probes)" -ge $(($1 + 40)) ]
 }
 
 for ns in 3600000000000 -7200000000000; do
     since=$(probes)
     echo $ns >"$work/clock.new" && mv "$work/clock.new" "$work/clock"
-    wait_for 20 looked_around "$since" || fail "no probe is made any more"
-    all_fit || fail "not all are healthy"
-    owner_is server01 || fail "server01 holds it no more"
+    wait_for 20 has_probed_more "$since" || fail "no probe is made any more"
+    all_healthy || fail "not all are healthy"
+    owner_is server01 || fail "server01 no longer owns the group"
     [ "$(moves)" = "$before" ] || fail "something was moved"
-    ok "its clock was set by $((ns / 1000000000)) s: nothing moved, 40 probes later"
+    ok "the clock was stepped by $((ns / 1000000000)) s, and nothing moved during the next 40 probes"
 done
 
 rm -f "$work/nodes/server01.ok"
 wait_for 20 owner_is server02 || fail "no failover after all that"
-ok "and a server that fails is failed over from"
+ok "a failover still works"
 echo "$passed passed, 0 failed"

@@ -1,8 +1,6 @@
 #!/bin/bash
-# Two controllers with copies of one state, as after a backup was restored on another machine: the
-# nodes remember who granted last, and the one that does not know of it holds and touches nothing.
-#
-#   two-controllers.sh BUILD_DIRECTORY
+# Two controllers run with copies of the same state, as after a backup was restored on another machine. The fencing
+# tokens on the nodes record the last grant; the controller that does not know that grant must block and change nothing.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -20,7 +18,7 @@ stop_second() {
 }
 trap 'stop_second; clean_up' EXIT
 
-# Of the two nodes only server02 can be asked for its mark: it is this machine.
+# Only server02 has a readable fencing token, because that node is the local machine.
 configure() {
     fresh_nodes
     rm -rf "$work/state" "$work/state2" "$work/marks"
@@ -35,23 +33,23 @@ start_second() { # LOG
     disown
 }
 
-second_says() {
+run_second_baton() {
     BATON_SOCKET=$work/control2.sock "$build/tools/baton/baton" "$@" 2>/dev/null
 }
 
-second_held_by() {
-    second_says status --json | jq -e --arg name "$1" '.groups[0].blocked.name == $name' >/dev/null
+second_is_blocked_by() {
+    run_second_baton status --json | jq -e --arg name "$1" '.groups[0].blocked.name == $name' >/dev/null
 }
 
-second_has() { # HOLDER
-    [ "$(serving)" = 1 ] && second_says status --json | jq -e --arg node "$1" '
+second_has() { # ACTIVE_NODE
+    [ "$(count_running)" = 1 ] && run_second_baton status --json | jq -e --arg node "$1" '
         .groups[0] | .active_node == $node and (.nodes[] | select(.name == $node) | .state == "Active")' >/dev/null
 }
 
-one_holds() { held_by epoch || second_held_by epoch; }
-one_serves() { [ "$(serving)" = 1 ]; }
+one_is_blocked() { is_blocked_by epoch || second_is_blocked_by epoch; }
+one_serves() { [ "$(count_running)" = 1 ]; }
 
-# ---- A backup of before the last move is restored beside the controller that made it
+# ---- A backup from before the last move is restored next to the controller that made the move
 
 configure
 start_daemon first.log
@@ -60,25 +58,25 @@ stop_daemon
 cp -R "$work/state" "$work/state2"
 start_daemon first-again.log
 wait_for 20 owner_is server01 || fail "server01 is not adopted again"
-ask failover files --to server02 --wait >/dev/null || fail "no move"
+run_baton failover files --to server02 --wait >/dev/null || fail "no move"
 start_second second.log
-wait_for 20 second_held_by epoch || fail "the old copy does not hold"
-owner_is server02 || fail "the old copy touched what serves"
-grep -q 'was given epoch 2 by another controller, and this one is at' "$work/second.log" ||
+wait_for 20 second_is_blocked_by epoch || fail "the controller with the old state is not blocked"
+owner_is server02 || fail "the controller with the old state has changed the active node"
+grep -q 'got epoch 2 from another controller; this one is at' "$work/second.log" ||
     fail "the log does not say why"
 passed=$((passed + 1))
 
-# ---- An operator says that it is the right one after all: now the other one is the old one
+# ---- An operator resumes the restored controller, which makes the original controller the outdated one
 
-second_says resume files --reason "the first machine is retired" >/dev/null || fail "no resume"
-wait_for 20 second_has server02 || fail "the second does not adopt what serves"
-wait_for 60 held_by epoch || fail "the first does not notice"
-second_has server02 || fail "the first touched what serves"
+run_second_baton resume files --reason "the first machine is retired" >/dev/null || fail "no resume"
+wait_for 20 second_has server02 || fail "the second controller does not adopt the running service"
+wait_for 60 is_blocked_by epoch || fail "the first controller does not detect the newer epoch"
+second_has server02 || fail "the first controller has changed the active node"
 passed=$((passed + 1))
 stop_second
 stop_daemon
 
-# ---- Both run from the same copy, and both see the active node fail
+# ---- Both controllers run from the same state, and both see the active node fail
 
 configure
 start_daemon first.log
@@ -90,7 +88,7 @@ start_second second.log
 wait_for 20 owner_is server01 || fail "the first does not adopt server01"
 wait_for 20 second_has server01 || fail "the second does not adopt server01"
 rm -f "$work/nodes/server01.ok"
-wait_for 60 one_holds || fail "neither of the two holds"
+wait_for 60 one_is_blocked || fail "neither controller is blocked"
 wait_for 60 one_serves || fail "nobody serves, or both do"
 passed=$((passed + 1))
 echo "$passed passed, 0 failed"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# batond under valgrind with two mail servers: one is switched off, comes back and gets the service back by command.
-# Nothing is read that was never written, and nothing leaks.
+# Runs batond under valgrind through a power cut and a failback of two mail servers. valgrind must find no use of
+# uninitialised memory and no leak.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" valgrind
 # shellcheck source=tests/lab/lab
@@ -19,5 +19,5 @@ lab_power_off server01
 require "server02 takes over" wait_for 90 lab_is_active server02
 lab_boot server01
 require "server01 is ready again" wait_for 90 lab_all_well server02
-check "it gets the service back" wait_for 60 lab_baton failback mail --wait # a remediation may still run there
-check "batond ends without a finding of valgrind" lab_stop_batond
+check "server01 gets the service back" wait_for 60 lab_baton failback mail --wait # a remediation may still be running
+check "valgrind reports no error when batond exits" lab_stop_batond

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The address of server01 in the configuration is changed to another machine, by a reload or beside a restart, while
-# the old machine goes on serving. Nothing is started beside it, and the mistake can be corrected.
+# server01's address in the configuration is changed to another machine, by a reload or during a restart, while the old
+# machine keeps serving. Baton must not start a second instance, and the mistake must be correctable.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -14,21 +14,21 @@ require "server01 has its fencing token" wait_for 60 has_token
 
 server01_is server03
 check "a reload is refused while server01 serves" not lab_baton reload
-check "with the reason" output_has "now names another machine"
+check "the refusal gives the reason" output_has "now names another machine"
 
 lab_stop_batond && lab_start_batond || exit 2
-check "after a restart there is an alarm" wait_for 60 lab_log_has "server01: another machine answers under this name"
-check "it says how to go on" lab_log_has "baton confirm-stopped mail server01 --reason"
+check "after a restart there is an alarm" wait_for 60 lab_log_has "server01: the server's fencing token is not found"
+check "the log gives the command to continue" lab_log_has "baton confirm-stopped mail server01 --reason"
 check "nothing is started beside the old machine" not lab_baton failover mail --to server02 --wait
 
 server01_is server01
-check "a reload takes the right address" lab_baton reload
-check "the old machine is recognised" wait_for 60 lab_log_has "server01: the old machine answers again"
+check "a reload accepts the correct address" lab_baton reload
+check "the old machine is recognised" wait_for 60 lab_log_has "server01: the original machine, identified by its fencing token, answers again"
 require "server01 is active" wait_for 40 lab_all_well server01
-check "it has served all the time" not grep " down$" "$LAB_DIR/evidence/presence"
+check "server01 has served without interruption" not grep " down$" "$LAB_DIR/evidence/presence"
 
 check "the service moves away" lab_baton failover mail --to server02 --wait
 server01_is server03
 check "a server that was seen stopped may be replaced" lab_baton reload
 check "the service moves back" wait_for 60 lab_baton failback mail --wait
-check "to the new machine" wait_for 60 lab_served_by server03
+check "the new machine serves" wait_for 60 lab_served_by server03

@@ -1,6 +1,6 @@
 #!/bin/bash
-# monitor-proof.sh BUILD [SEED [SECONDS]]: one controller without a fence, under random faults that make its
-# operations arrive late.
+# controller-proof.sh BUILD [SEED [SECONDS]]: tests one controller without a fence, under random faults that delay its
+# operations.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# A drill on two mail servers: it moves the service there and back, and reports what that cost the clients.
+# Runs a drill on two mail servers. The drill moves the service to the standby and back, and reports the client outage.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -9,10 +9,10 @@ lab_guard "${LAB_QUICK[@]}"
 
 drill() { lab_baton drill mail --wait --json >"$LAB_DIR/drill"; }
 check "the drill ends" drill
-check "it went well" jq -es 'last | .ok and .drill.last.ok and .active_node == "server01"' "$LAB_DIR/drill"
-# A move may be over between two of its probes; then it reports 0.
-check "it reports the outage of both moves" \
-    jq -es 'last.drill.last | [.there_ms, .back_ms] | all(type == "number" and . < 5000)' "$LAB_DIR/drill"
-check "there is a history" lab_baton history --kind drill
-check "it has the outage" output_has "clients had no answer for"
+check "the drill passed" jq -es 'last | .ok and .drill.last.ok and .active_node == "server01"' "$LAB_DIR/drill"
+# A move may finish between two of the drill's probes; the reported outage is then 0.
+check "the drill reports the outage of both moves" \
+    jq -es 'last.drill.last | [.failover_ms, .failback_ms] | all(type == "number" and . < 5000)' "$LAB_DIR/drill"
+check "the history has the drill" lab_baton history --kind drill
+check "the history has the outage" output_has "clients had no answer for"
 check "batond ends" lab_stop_batond

@@ -1,5 +1,5 @@
 #!/bin/bash
-# One failover for each cause, on servers with a real systemd that Baton enters as a user with sudo.
+# Tests one failover for each cause, on servers with a real systemd, where Baton logs in as a user with sudo.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -16,8 +16,8 @@ check "server02 was fenced" lab_is_off server02
 lab_reconnect && lab_boot server02
 require "server02 is a standby after its boot" wait_for 60 lab_all_well server01
 lab_reboot server02
-require "and after a reboot" wait_for 60 lab_all_well server01
+require "server02 is a standby after a reboot" wait_for 60 lab_all_well server01
 # A quick reboot fails too few probes to change the state, but the last status check may have failed.
-require "it answers a status check" wait_for 60 lab_status '.nodes[1].status == "stopped"'
+require "server02 answers a status check" wait_for 60 lab_status '.nodes[1].status == "stopped"'
 check "a planned move" lab_baton failover --wait
 check "server02 serves" wait_for 10 lab_all_well server02

@@ -1,14 +1,14 @@
 #!/bin/bash
-# An operation arrives long after another server has been started, as when the kernel retransmits a lost packet: the
-# program on server02 that is to add the floating address is frozen, and continues when server01 has the address again.
-# Then the same on a virtual machine that was suspended, whose uptime has stood still too.
+# An operation arrives long after another server has been started, as when TCP retransmits a lost packet: the remote
+# shell on server02 that should add the floating address is frozen, and resumes when server01 has the address again. The
+# test is then repeated as on a suspended virtual machine, whose uptime counter stopped too.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
 lab_up mail
 lab_guard "${LAB_QUICK[@]}" deadline=1.5 status_deadline=1 start_attempts=1
 
-listeners() { # the sessions on server02
+listeners() { # prints the PIDs of Baton's remote shells on server02
     local pid
     for pid in $(ip netns pids server02); do
         ! grep -qsa '^sh.-s.baton-node' "/proc/$pid/cmdline" || echo "$pid"
@@ -17,10 +17,10 @@ listeners() { # the sessions on server02
 all_wait_or_ended() { ! ps -o stat= -p "${frozen[*]}" | grep -v '^[SZ]'; }
 times_on_server02() { grep -c "server02 $LAB_FLOATING up" "$LAB_DIR/evidence/presence"; }
 
-# False if the frozen program was asked for something else first, so that a new one got the operation.
+# False if the frozen shell received another request first, so that a new shell ran the operation.
 move_gets_stuck() {
     mapfile -t frozen < <(listeners)
-    require "a program on server02 waits for operations" kill -STOP "${frozen[@]}"
+    require "a remote shell on server02 waits for operations" kill -STOP "${frozen[@]}"
     before=$(times_on_server02)
     lab_baton failover mail --to server02 --wait >/dev/null 2>&1 || return 0
     kill -CONT "${frozen[@]}"

@@ -1,8 +1,6 @@
 #!/bin/bash
-# A maintenance under a real batond: every way of looking shows it, its hooks run, and its end outlives
-# a kill of the daemon.
-#
-#   maintenance.sh BUILD_DIRECTORY
+# Puts a node into maintenance under a real batond. Every status output must show the maintenance, its hooks must run,
+# and its end time must survive a kill of the daemon.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -12,14 +10,14 @@ build=$(cd "$1" && pwd) || exit 2
 . "$(dirname "$0")/../support/files-lab"
 passed=0
 
-says() { # PATTERN WORD…: the answer of baton has it
+expect_output() { # PATTERN ARGUMENT…: the output of baton must match
     local pattern=$1 answer
     shift
-    answer=$(ask "$@" || cat "$work/refused")
+    answer=$(run_baton "$@" || cat "$work/refused")
     grep -qE -- "$pattern" <<<"$answer" || fail "baton $*: no \"$pattern\" in: $answer"
     passed=$((passed + 1))
 }
-server02() { ask status --json | jq -r ".groups[0].nodes[1] | $1"; }
+server02() { run_baton status --json | jq -r ".groups[0].nodes[1] | $1"; }
 is_standby() { [ "$(server02 .state)" = Standby ]; }
 hook_ran() { grep -qs -- "$1" "$work/nodes/hooks"; }
 
@@ -34,30 +32,30 @@ done
 start_daemon daemon.log
 wait_for 60 owner_is server01 || fail "server01 is not adopted"
 
-says "there is no such date or time" maintenance files server02 --reason disks --until soon
-says "give a time in the future" maintenance files server02 --reason disks --until 2020-01-01
-says 'needs .*"reason"' maintenance files server02 --until 2h
-says "or --end alone" maintenance files server02 --end --until 2h
-says "server02 is in maintenance until" maintenance files server02 --reason disks --until 2h
+expect_output "there is no such date or time" maintenance files server02 --reason disks --until soon
+expect_output "give a time in the future" maintenance files server02 --reason disks --until 2020-01-01
+expect_output 'needs .*"reason"' maintenance files server02 --until 2h
+expect_output "or --end alone" maintenance files server02 --end --until 2h
+expect_output "server02 is in maintenance until" maintenance files server02 --reason disks --until 2h
 until=$(server02 '.maintenance_until | sub("\\.[0-9]*"; "")')
 since=$(server02 .maintenance_since)
-wait_for 20 hook_ran "^maintenance server02 $until" || fail "no hook was told of the end $until"
+wait_for 20 hook_ran "^maintenance server02 $until" || fail "no hook received the end time $until"
 
 stop_daemon
 start_daemon again.log
 wait_for 60 owner_is server01 || fail "server01 is not adopted again"
-[ "$(server02 .maintenance_since)" = "$since" ] || fail "the restart has changed when it began"
-says "MAINTENANCE  server02 for .*, ends in 1 h .*disks" status
-says "WARNING - files runs on server01. server02 is in maintenance for another .*'maintenance'=1" check
-says '"maintenance":\["server02"\]' check --format json
-says '"Servers in maintenance","value":1' check files --format prtg
-says '^baton_node_maintenance\{.*server02"\} 1' metrics
-says "^baton_node_maintenance_end_timestamp_seconds.*server02\"\} $(date -d "$until" +%s)" metrics
-says "server02 +.*until $until" history
+[ "$(server02 .maintenance_since)" = "$since" ] || fail "the restart has changed the start time of the maintenance"
+expect_output "MAINTENANCE  server02 for .*, ends in 1 h .*disks" status
+expect_output "WARNING - files runs on server01. server02 is in maintenance for another .*'maintenance'=1" check
+expect_output '"maintenance":\["server02"\]' check --format json
+expect_output '"Servers in maintenance","value":1' check files --format prtg
+expect_output '^baton_node_maintenance\{.*server02"\} 1' metrics
+expect_output "^baton_node_maintenance_end_timestamp_seconds.*server02\"\} $(date -d "$until" +%s)" metrics
+expect_output "server02 +.*until $until" history
 
-says "server02 is in maintenance until" maintenance files server02 --until 3s
-wait_for 20 hook_ran "^maintenance-end server02" || fail "it does not end by itself"
+expect_output "server02 is in maintenance until" maintenance files server02 --until 3s
+wait_for 20 hook_ran "^maintenance-end server02" || fail "the maintenance does not expire"
 wait_for 20 is_standby || fail "server02 does not become a standby again"
-says '^baton_node_maintenance\{.*server02"\} 0' metrics
-says "OK - .*'maintenance'=0" check
+expect_output '^baton_node_maintenance\{.*server02"\} 0' metrics
+expect_output "OK - .*'maintenance'=0" check
 echo "$passed passed"

@@ -1,8 +1,9 @@
 #!/bin/bash
-# random-faults.sh BUILD [SERVICE [FAULTS [SEED]]]: random faults, one after the other, with a fence. After each the
-# client must write again without a person. The lab checks that nothing acknowledged is lost and two never write.
-# Without SERVICE it runs PostgreSQL and mail, each with 150 faults in containers and 25 on NFS.
-# Runs share nothing, so a large number of faults can be split among several at once, each with its own seed.
+# random-faults.sh BUILD [SERVICE [FAULTS [SEED]]]: injects random faults in sequence into a group with a fence. After
+# each fault the client must be able to write again without operator action. The lab checks that no acknowledged record
+# is lost and that two servers never write at once.
+# Without SERVICE, tests PostgreSQL and mail, each with 150 faults in containers and 25 on NFS.
+# Runs are independent, so many faults can be split across parallel runs with different seeds.
 if [ $# -eq 1 ]; then
     status=0
     for service in postgresql mail; do
@@ -22,14 +23,14 @@ faults=(move kill_service stop_unit kill_during_move lose_address power_cut rebo
 [ "$LAB_LEVEL" != kernel ] || faults+=(cut_share cut_share) patience=400 KERNEL_NFS_LEASE_S=15 LAB_CLIENT_EVERY_MS=900
 echo "to repeat: LAB_LEVEL=$LAB_LEVEL $0 $1 $2 $count $seed"
 
-# persist SERVER SECONDS: lets a fault last that long. On the active node it lasts four times as long, so that about
-# half of them end in a fence; but only until the other node serves.
+# persist SERVER SECONDS: keeps a fault in place for SECONDS. On the active node the fault lasts four times as long, so
+# that about half of the faults end in a fence, but only until the other node serves.
 persist() {
     [ "$1" = "$active" ] || { sleep "$2" && return; }
     wait_for $(($2 * 4)) lab_served_by "server0[^${1#server0}]" || :
 }
 
-# Each fault gets a server and a number of seconds. One that fails has not happened, and does not count.
+# Each fault function takes a server and a number of seconds. A fault whose injection fails is not counted.
 move() { lab_baton failover --wait; }
 kill_service() { lab_kill_service "$1"; }
 stop_unit() { lab_on "$1" sh -c "systemctl is-active ${SERVICE_UNITS[0]} && systemctl stop ${SERVICE_UNITS[0]}"; }
@@ -45,7 +46,7 @@ kill_batond() { lab_baton failover; sleep "0.$2"; lab_stop_batond KILL; lab_star
 # Baton may fence a server while it boots, so nothing waits for a boot.
 boot_if_off() { lab_is_on "$1" || lab_power_on "$1"; }
 # A fenced server stays off until the other one serves.
-is_well_again() { # RECORDS: so many were acknowledged when the fault ended
+is_well_again() { # RECORDS: the number of acknowledged records when the fault ended
     { lab_client_writes || ! lab_status '.move != null'; } && lab_each boot_if_off &&
         [ "$(count_records)" -ge $(($1 + 5)) ] && lab_each level_has_booted && lab_all_well "$(lab_address_owner)"
 }
@@ -58,7 +59,7 @@ lab_up "$2"
 lab_guard "${LAB_QUICK[@]}" settle=1 restarts=1 restarts_within=20 fence=hook deadline=$((patience / 2))
 RANDOM=$seed began=$SECONDS caused=0 bag=()
 for ((try = 0; caused < count && try < 2 * count + 5; try++)); do
-    # Every kind comes once before any comes again. Three of four hit the active node.
+    # Every kind of fault occurs once before any repeats. Three of four faults hit the active node.
     [ ${#bag[@]} -gt 0 ] || bag=("${faults[@]}")
     index=$((RANDOM % ${#bag[@]})) seconds=$((1 + RANDOM % 9)) victim=${LAB_SERVERS[RANDOM % 2]}
     fault=${bag[index]} bag=("${bag[@]:0:index}" "${bag[@]:index+1}")

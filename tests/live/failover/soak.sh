@@ -1,6 +1,7 @@
 #!/bin/bash
-# An hour of faults on two mail servers that are probed ten times as often as by default: batond does not grow, leaks no
-# descriptor, and leaves out no probe. BATON_SOAK_SECONDS sets another length, BATON_SOAK_SEED other faults.
+# Injects faults for an hour into two mail servers that are probed ten times as often as by default. batond must not
+# leak memory or file descriptors, or skip a probe. BATON_SOAK_SECONDS sets the duration, and BATON_SOAK_SEED the random
+# seed.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -11,14 +12,14 @@ RANDOM=${BATON_SOAK_SEED:-1}
 boot_if_off() { lab_is_on "$1" || lab_boot "$1"; }
 is_well_again() { lab_each boot_if_off && lab_all_well server01; }
 
-probes() { # "PROBE@NODE COUNT" lines
+probes() { # prints "PROBE@NODE COUNT" lines
     lab_baton metrics | sed -n 's/^baton_probe_observations_total{\(.*\)} \(.*\)/\1 \2/p' | awk '{
         match($0, /node="[^"]*"/); node = substr($0, RSTART + 6, RLENGTH - 7)
         match($0, /probe="[^"]*"/); probe = substr($0, RSTART + 7, RLENGTH - 8)
         n[probe "@" node] += $NF } END { for (p in n) print p, n[p] }' | sort
 }
 
-# With nothing broken, a probe that is made every 200 ms is made 5 times a second.
+# Without faults, a probe with an interval of 200 ms must run 5 times a second.
 no_probe_is_left_out() {
     local began ended
     began=$(awk '{ print $1 }' /proc/uptime)
@@ -34,7 +35,7 @@ no_probe_is_left_out() {
 }
 
 size() { awk '/^VmRSS:/ { print $2 }' "/proc/$LAB_BATOND/status"; }
-# What a probe or a command holds open is no growth.
+# Prints the minimum of 20 samples, because probes and commands open descriptors temporarily.
 open_files() {
     for _ in $(seq 20); do
         find "/proc/$LAB_BATOND/fd" -type l | wc -l
@@ -56,7 +57,7 @@ lab_up mail
 lab_guard every=0.2 timeout=2 fall=20 share_every=0.2 restarts=0 failback_after=4 fence=hook
 check "no probe is left out at the start" no_probe_is_left_out
 
-# The caches of libraries and the histories of probes grow at first. A fifth of the time is allowed for that.
+# Library caches and probe histories grow at first, so the first fifth of the run is not measured.
 faults=0 end=$((SECONDS + seconds)) warm=$((SECONDS + seconds / 5))
 while [ $SECONDS -lt $end ]; do
     break_something
@@ -65,11 +66,11 @@ while [ $SECONDS -lt $end ]; do
     [ ! -t 1 ] || printf '\r%d faults, %d s left, %d KiB ' $faults $((end - SECONDS)) "$(size)"
 done
 check "no probe is left out at the end" no_probe_is_left_out
-check "it does not grow" awk -v faults=$faults '{ kib[NR] = $1; files[NR] = $2 }
+check "memory and descriptor use do not grow" awk -v faults=$faults '{ kib[NR] = $1; files[NR] = $2 }
     END {
         part = int(NR / 4)
         if (part < 1) { print "too few samples"; exit 1 }
-        # What is leaked is always there, what is in use is not: the least of many counts.
+        # Leaked descriptors are always open and busy ones are not, so compare the minimums.
         least = files[1]; later = files[NR]
         for (i = 1; i <= part; i++) {
             first += kib[i] / part; last += kib[NR - part + i] / part

@@ -1,8 +1,6 @@
 #!/bin/bash
-# <fence kind="agent"/> with real agents of ClusterLabs: fence_dummy, and fence_virsh, which logs in at a real sshd
-# whose virsh is a model. Scripted agents do what real ones do only on a bad day.
-#
-#   fence-agent.sh BUILD_DIRECTORY
+# Tests <fence kind="agent"/> with real ClusterLabs agents: fence_dummy, and fence_virsh against a real sshd with a mock
+# virsh. Scripted agents simulate the rare failures of real agents.
 # shellcheck disable=SC2317  # called through ok and wait_for
 set -u
 build=$(cd "$1" && pwd) || exit 2
@@ -17,9 +15,9 @@ stop_host() {
     sshd=
 }
 trap 'stop_host; clean_up' EXIT
-holds() { [ "$(cat "$work/$1")" = "$2" ]; }
+file_is() { [ "$(cat "$work/$1")" = "$2" ]; }
 
-# element ATTRIBUTES PARAMETER VALUE_1 VALUE_2 [NAME VALUE]…: the first parameter tells the servers apart.
+# element ATTRIBUTES PARAMETER VALUE_1 VALUE_2 [NAME VALUE]…: prints a <fence> element. PARAMETER differs per server.
 element() {
     echo "<fence kind=\"agent\" $1><set node=\"server01\" name=\"$2\" value=\"$3\"/>"
     echo "<set node=\"server02\" name=\"$2\" value=\"$4\"/>"
@@ -30,17 +28,17 @@ element() {
 mistakes() {
     local agent='agent="fence_dummy"'
     ok "a server needs its own parameter" is_refused "<fence kind=\"agent\" $agent/>" "which machine server01 is"
-    ok "two servers are not one machine" is_refused "$(element "$agent" plug a a)" "have the same parameters"
+    ok "two servers can't have the same parameters" is_refused "$(element "$agent" plug a a)" "have the same parameters"
     ok "an action is refused" is_refused "$(element "$agent" plug a b action reboot)" "Baton chooses the action"
     ok "... also in a value" is_refused "$(element "$agent" plug 'a&#10;action=reboot' b)" "of one line"
-    ok "a password belongs into a secret" is_refused "$(element "$agent" plug a b password x)" "into a <secret>"
-    ok "an unseen machine never counts as off" is_refused "$(element "$agent" plug a b missing-as-off 1)" "may still run"
-    ok "an attribute has one spelling" is_refused "$(element "$agent power_on=\"false\"" plug a b)" "no attribute power_on"
+    ok "a password must be a secret" is_refused "$(element "$agent" plug a b password x)" "into a <secret>"
+    ok "missing-as-off is refused" is_refused "$(element "$agent" plug a b missing-as-off 1)" "may still be running"
+    ok "an attribute with an underscore is refused" is_refused "$(element "$agent power_on=\"false\"" plug a b)" "no attribute power_on"
     ok "the secret must exist" is_refused "$(element "$agent secret=\"no\"" plug a b)" "there is no such secret"
     configure "$(element "$agent" statusfile "$work/1" "$work/2")"
-    ok "a misspelt parameter is refused" preflight_says 'fence_dummy has no parameter \"statusfile\"'
+    ok "a misspelt parameter is refused" preflight_reports 'fence_dummy has no parameter \"statusfile\"'
     configure "$(element 'agent="fence_nosuch"' plug a b)"
-    ok "a missing agent is named" preflight_says "fence_nosuch is not installed"
+    ok "a missing agent is named" preflight_reports "fence_nosuch is not installed"
 }
 
 dummy() {
@@ -48,23 +46,23 @@ dummy() {
     fence=$(element 'agent="fence_dummy"' status-file "$work/1" "$work/2" type file)
     printf on | tee "$work/1" >"$work/2"
     configure "$fence"
-    ok "preflight gets the status" preflight_says "the power is on"
-    ok "... and switches nothing" holds 1 on
+    ok "preflight gets the status" preflight_reports "the power is on"
+    ok "... and switches nothing" file_is 1 on
     ok "the server is fenced" is_fenced
-    ok "... it is off" holds 1 off
-    ok "... and no other" holds 2 on
-    ok "it is switched on again" wait_for 60 holds 1 on
+    ok "... it is off" file_is 1 off
+    ok "... and no other" file_is 2 on
+    ok "it is switched on again" wait_for 60 file_is 1 on
 
     printf off >"$work/1"
     configure "$fence"
-    ok "preflight finds off of a server that answers" preflight_says "but the server answers"
-    ok "off already is a proof, too" is_fenced
+    ok "preflight reports a server that is off but responds" preflight_reports "but the server answers"
+    ok "a server that is already off counts as fenced" is_fenced
     printf unknown >"$work/1"
     configure "$fence"
     ok "an unknown state is no proof" is_no_proof "Unable to obtain correct plug status"
 }
 
-# scripted OFF STATUS [SECONDS]: configures an agent that has these two commands.
+# scripted OFF STATUS [SECONDS]: configures an agent that runs these shell commands for the actions off and status.
 scripted() {
     cat >"$work/agent" <<END
 #!/bin/sh
@@ -84,22 +82,22 @@ END
 bad_days() {
     local off='echo "Status: OFF"; exit 2'
     scripted 'echo "Success: Powered OFF"' 'echo "Status: ON"'
-    ok "an order that succeeded is no proof" is_no_proof "the power is on"
+    ok "a successful off command is no proof" is_no_proof "the power is on"
     scripted false 'echo "usage: agent"; exit 2'
     ok "exit code 2 alone is no proof" is_no_proof "status ended with 2"
     scripted false 'echo "Status: OFF"; exit 1'
-    ok "the words alone are no proof" is_no_proof "status ended with 1"
+    ok "the text OFF without exit code 2 is no proof" is_no_proof "status ended with 1"
     scripted true "[ ! -e asked ] || { $off; }; [ ! -e input ] || touch asked" 60
-    ok "it waits for a server that goes off slowly" is_fenced
+    ok "Baton waits for a server that powers off slowly" is_fenced
     scripted 'sleep 60' "[ ! -e input ] || { $off; }" 12
-    ok "the status is asked after an order that hangs" is_fenced
+    ok "the status is checked after an off command that hangs" is_fenced
     scripted true 'sleep 60'
     ok "a status that hangs is no proof" is_no_proof "timed out"
     scripted 'grep password input; exit 1' true
-    ok "an agent repeats the password" is_no_proof "password="
-    ok "... but Baton does not" keeps_password
-    ok "parameters come by stdin" holds input $'ip=a\nplug=b\npassword='"$(<"$work/password")"$'\naction=off'
-    ok "... and not as arguments or in the environment" holds arguments "0 "
+    ok "an agent prints the password" is_no_proof "password="
+    ok "... but Baton does not log it" keeps_password
+    ok "parameters come by stdin" file_is input $'ip=a\nplug=b\npassword='"$(<"$work/password")"$'\naction=off'
+    ok "... and not as arguments or in the environment" file_is arguments "0 "
 }
 
 # Each virtual machine is a file that holds its state.
@@ -148,19 +146,19 @@ libvirt() {
     chmod +x "$work/ssh"
     virtual_machine vm1
     ok "a virtual machine is fenced" is_fenced
-    ok "... it is destroyed" holds host/vm1 "shut off"
-    ok "... and no other" holds host/vm2 running
-    ok "it is started again" wait_for 60 holds host/vm1 running
+    ok "... it is destroyed" file_is host/vm1 "shut off"
+    ok "... and no other" file_is host/vm2 running
+    ok "it is started again" wait_for 60 file_is host/vm1 running
     touch "$work/host/stuck"
     virtual_machine vm1
     ok "a machine that runs on is not proven off" is_no_proof "fence_virsh off ended with 1"
     virtual_machine vm3
-    ok "nor is one that the host does not know" preflight_says "existing name/UUID"
+    ok "a machine that the host does not know is not proven off" preflight_reports "existing name/UUID"
     printf '#!/bin/sh\necho "sudo: a password is required"\n' >"$work/host/virsh"
     virtual_machine vm1
     ok "a host that can't run virsh is no proof, though the agent says off" is_no_proof "lists no machine"
     stop_host
-    ok "a host that is gone has no status" preflight_says "can't get the power status"
+    ok "a host that is gone has no status" preflight_reports "can't get the power status"
 }
 
 # shellcheck disable=SC2016  # The password must arrive as it is.

@@ -1,7 +1,5 @@
 #!/bin/bash
-# <fence kind="ipmi"/>: ipmitool against OpenIPMI's simulator of a management controller.
-#
-#   fence-ipmi.sh BUILD_DIRECTORY
+# Tests <fence kind="ipmi"/> with ipmitool against OpenIPMI's BMC simulator.
 # shellcheck disable=SC2317  # called through ok and wait_for
 set -u
 
@@ -18,7 +16,7 @@ end_bmc() {
 }
 trap 'end_bmc; clean_up' EXIT
 
-# The management controller of server01, on a port that nobody else has.
+# Starts the simulated BMC of server01 on a free port.
 start_bmc() {
     local port
     mkdir -p "$work/bmc"
@@ -83,15 +81,15 @@ element() {
 
 start_bmc || fail "ipmi_sim does not start"
 set_password wrong
-ok "each server needs a controller" is_refused '<fence kind="ipmi" user="a" secret="power"/>' "of server01 is missing"
-ok "... of its own" is_refused "$(element 20 127.0.0.1)" "have the same management controller"
+ok "each server needs a BMC address" is_refused '<fence kind="ipmi" user="a" secret="power"/>' "of server01 is missing"
+ok "two servers can't have the same BMC" is_refused "$(element 20 127.0.0.1)" "have the same management controller"
 configure "$(element 20)"
 ok "a wrong password is no proof" is_no_proof "Unable to establish"
 
 set_password right-7f3a
 configure "$(element 60)"
-ok "preflight gets the status" preflight_says "the power is on"
-ok "... and finds a controller that does not answer" preflight_says "can't get the power status"
+ok "preflight gets the status" preflight_reports "the power is on"
+ok "... and finds a BMC that does not answer" preflight_reports "can't get the power status"
 ok "the second level fences the server" is_fenced
 ok "... it is off" power_is off "$ipmi_port"
 ok "it is switched on again" wait_for 60 power_is on "$ipmi_port"
@@ -100,11 +98,11 @@ check_history
 
 touch "$work/bmc/stuck"
 configure "$(element 20)"
-ok "an order that was accepted is no proof" is_no_proof "the power is on"
+ok "an accepted power-off command is no proof" is_no_proof "the power is on"
 touch "$work/bmc/off"
 configure "$(element 20)"
-ok "off already is a proof, too" is_fenced
+ok "a server that is already off counts as fenced" is_fenced
 end_bmc
 configure "$(element 20)"
-ok "a controller that is gone is no proof" is_no_proof "not proven off"
+ok "an unreachable BMC is no proof" is_no_proof "not proven off"
 echo "$passed passed, 0 failed"

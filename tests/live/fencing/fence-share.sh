@@ -1,15 +1,13 @@
 #!/bin/bash
-# smartermail-nlb.lua without a power switch: a real batond, two modelled Windows hosts, and a file server
-# with real sshd, nftables and Samba. smbclient is the part of each host that writes to the share.
-#
-#   fence-share.sh BUILD_DIRECTORY
+# Tests smartermail-nlb.lua with the share fence: a real batond, two modelled Windows hosts, and a file server with real
+# sshd, nftables and Samba. smbclient stands in for each host's writes to the share.
 # shellcheck disable=SC2317  # called through ok and wait_for
 set -u
 build=$(cd "$1" && pwd) || exit 2
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces smbd smbclient sshd nft ss socat curl jq openssl
 [ -e "$build/tests/windows/StandIns.dll" ] || { echo "skipped: there is no PowerShell (tests/windows/fetch)"; exit 77; }
-# The network, the mounts and the processes are our own, and end with us.
+# Private network, mount and PID namespaces ensure that nothing outlives the test.
 [ $$ = 1 ] || exec unshare --net --mount --pid --fork --kill-child --mount-proc "$0" "$build"
 # shellcheck source=tests/live/support/files-lab
 . "$(dirname "$0")/../support/files-lab"
@@ -26,7 +24,7 @@ on() { ip netns exec "$@"; }
 smb() { on "$1" stdbuf -oL smbclient -s "$work/smb.conf" -N //10.9.0.9/mail "${@:2}"; }
 connects() { on "$1" socat -u /dev/null TCP:10.9.0.9:445,connect-timeout=0.5; }
 removes() { smb "$1" -c "rm $2" && [ ! -e "$work/share/$2" ]; }
-states_are() { ask status --json | jq -e --arg all "$1" '[.groups[0].nodes[].state] | join(" ") == $all'; }
+states_are() { run_baton status --json | jq -e --arg all "$1" '[.groups[0].nodes[].state] | join(" ") == $all'; }
 
 set -e
 mount -t tmpfs -o mode=755 run /run
@@ -88,9 +86,9 @@ printf '%s\n' 'printf "220 mail\r\n"; while read -r word; do' \
 socat TCP-LISTEN:25,fork "EXEC:sh $work/greet" 2>/dev/null &
 ip address add 10.9.0.100 dev lo
 serves() { [ "$(lua 'return lab.running()')" = "$1" ]; }
-preflight_says() { "$build/tools/baton/baton" preflight --config "$work/baton.xml" --json | grep "$1"; }
+preflight_reports() { "$build/tools/baton/baton" preflight --config "$work/baton.xml" --json | grep "$1"; }
 
-ok "preflight finds that a reboot would end the fence" preflight_says "a reboot would end the fence"
+ok "preflight finds that a reboot would end the fence" preflight_reports "a reboot would end the fence"
 echo 'include "/etc/baton-fence/*.nft"' >>/etc/nftables.conf
 start_daemon batond.log
 ok "server01 is adopted" wait_for 60 states_are "Active Standby"
@@ -105,7 +103,7 @@ ok "the file is locked for server02" not removes server02 mailbox
 
 lua 'lab.server01.faults.down = true' >/dev/null
 ip address del 10.9.0.100/32 dev lo
-ok "server01 is silent: server02 is started" wait_for 120 serves server02
+ok "server01 is unreachable: server02 is started" wait_for 120 serves server02
 ip address add 10.9.0.100 dev lo
 ok "the lock is gone" wait_for 5 removes server02 mailbox
 ok "server01 is cut off" not connects server01

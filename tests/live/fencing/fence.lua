@@ -1,5 +1,5 @@
--- A policy for tests of fences: a "service" on a node is a file NODE.up in a directory, its health
--- a file NODE.ok. A node of which there is a file NODE.lost can't be asked.
+-- A policy for fence tests. The service runs on a node if the file NODE.up exists, and is healthy if NODE.ok exists.
+-- NODE.lost makes the node unreachable.
 
 local function path(node, what)
     return param.directory .. "/" .. node.name .. "." .. what

@@ -1,5 +1,5 @@
 #!/bin/bash
-# `baton drill --fence` with a power switch: its refusals, its warning and its question, a switch that lies, and a pass.
+# Tests `baton drill --fence` with a power switch: refusals, the warning and prompt, an ineffective switch, and a pass.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -8,27 +8,27 @@ LAB_GROUP_XML='<readiness enabled="no"/>'
 lab_guard "${LAB_QUICK[@]}"
 
 drill() { lab_baton drill mail --fence "$@"; }
-answer() { # WORD: types it on a terminal
+answer() { # ANSWER: runs the drill on a terminal and types the answer
     echo "$1" | lab_on controller env BATON_SOCKET="$LAB_DIR/controller/$LAB_SOCKET" \
         script -qec "$LAB_BUILD/tools/baton/baton drill mail --fence --wait" /dev/null
 }
 since=$EPOCHREALTIME
 
-check "without a fence it is refused" not drill --yes
+check "without a fence the drill is refused" not drill --yes
 check "the refusal says why" output_has "mail has no fence"
 lab_stop_batond && lab_configure "${LAB_QUICK[@]}" fence=hook && lab_start_batond || lab_broken "can't add the fence"
 require "the group is ready" wait_for 60 lab_all_well server01
 
-check "it can't be planned" not drill --yes --at +1h
-check "without a terminal it needs --yes" not drill </dev/null
+check "a fence drill can't be scheduled" not drill --yes --at +1h
+check "without a terminal the drill needs --yes" not drill </dev/null
 check "the warning names the node" output_has "WARNING: the active node server01 will be SWITCHED OFF"
-check "on a terminal it takes no for an answer" not answer n
-check "it has asked" output_has "Fence server01 now?"
+check "answering no cancels the drill" not answer n
+check "the drill has prompted for confirmation" output_has "Fence server01 now?"
 
 switch=$LAB_DIR/controller/hooks/fence.d/10-power-switch
 cp "$switch" "$LAB_DIR/switch" && printf '#!/bin/sh\n' >"$switch"
 check "the drill fails if the switch does nothing" not drill --yes --wait
-check "it says so" output_has "server01 still runs the service"
+check "the drill reports that the service still runs" output_has "server01 still runs the service"
 check "nothing has touched the service so far" lab_untouched_since "$since"
 cat "$LAB_DIR/switch" >"$switch"
 
@@ -39,5 +39,5 @@ require "after a yes the node is switched off" wait_for 60 lab_is_off server01
 require "the standby takes over" wait_for 60 lab_is_active server02
 lab_boot server01
 check "the drill passes when the node has booted" wait $drill
-check "it reports the proof" grep "server01 was fenced, and has booted again" "$LAB_DIR/drill"
+check "the drill reports that the node was fenced" grep "server01 was fenced, and has booted again" "$LAB_DIR/drill"
 check "the service is back" wait_for 30 lab_all_well server01

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
 lab_up records
-# A server that the agent booted itself would end with the agent's process group, so the test does that.
+# The test boots the server itself, because a server booted by the agent would die with the agent's process group.
 cat >"$LAB_DIR/agent" <<END
 #!/bin/sh
 eval "\$(cat)"
@@ -19,7 +19,7 @@ LAB_GROUP_XML="<fence kind=\"agent\" agent=\"$LAB_DIR/agent\">
     $(printf '<set node="%s" name="plug" value="%s"/>' server0{1,1,2,2})</fence>"
 status_has() { lab_baton status --json | grep -F "$1"; }
 lab_guard "${LAB_QUICK[@]}"
-require "Baton knows that nothing starts at boot" wait_for 70 not status_has "not known yet what starts"
+require "Baton knows that nothing starts at boot" wait_for 70 not status_has "not known yet whether a resource starts"
 lab_on server02 systemctl --quiet enable records
 
 lab_cut server01
@@ -34,4 +34,4 @@ require "Baton notices the enabled unit" wait_for 90 status_has "records.service
 lab_cut server02
 require "server01 takes over" wait_for 60 lab_is_active server01
 check "status says why server02 stays off" wait_for 60 status_has "it stays off: records.service would start at boot"
-check "... and it does" test ! -e "$LAB_DIR/server02.wanted"
+check "server02 stays off" test ! -e "$LAB_DIR/server02.wanted"

@@ -11,8 +11,8 @@ before=$(boot_of server01)
 
 require "the drill passes" lab_baton drill mail --fence --yes --wait
 has_warning_and_proof() { output_has "server01 will be RESET" && output_has "server01 was fenced, and has booted again"; }
-check "it has warned of the reset, and reports the proof" has_warning_and_proof
+check "the drill warns of the reset, and reports that the node was fenced" has_warning_and_proof
 check "the node has booted" has_rebooted server01 "$before"
-check "the end of its lease has reset it" grep "neither the controller nor the share" "$LAB_DIR/server01/console"
+check "the node was reset because its lease expired" grep "neither the controller nor the share" "$LAB_DIR/server01/console"
 check "the controller has waited for the lease" lab_log_has "is revoked; waiting 28 s"
 check "the service is back, and its watcher is armed" wait_for 120 is_protected server01

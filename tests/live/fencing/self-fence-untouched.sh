@@ -1,6 +1,6 @@
 #!/bin/bash
-# What must not make a watcher stop the service or reset its node. Each absence lasts two leases; the scenarios of
-# tests/scenario/self-fencing have hours.
+# Tests events that must not make a watcher stop the service or reset its node. Each outage lasts two leases; the
+# scenarios in tests/scenario/self-fencing cover outages of hours.
 # shellcheck source=tests/live/fencing/common
 . "$(dirname "$0")/common"
 lab_enter kernel "$@"
@@ -26,7 +26,8 @@ untouched "by an upgrade of systemd, and a reload" 10
 
 lab_power_off files
 untouched "while the file server is dead"
-check "status says that only batond renews the lease" lab_status 'tostring | test("the share does not renew the lease")'
+check "status says that only batond renews the lease" \
+    lab_status 'tostring | test("the lease is not renewed through the share")'
 lab_stop_batond
 require "batond is restarted meanwhile" lab_start_batond
 untouched "by that restart"
@@ -47,4 +48,4 @@ revocations=$(lab_log | grep -c 'is revoked')
 require "server01 reboots" lab_reboot server01
 require "server02 has taken over" wait_for 180 is_protected server02
 check "the shutdown was clean" not grep 'baton: ' "$LAB_DIR/server01/console"
-check "nobody has waited for a lease" test "$(lab_log | grep -c 'is revoked')" = "$revocations"
+check "the failover has not waited for a lease" test "$(lab_log | grep -c 'is revoked')" = "$revocations"

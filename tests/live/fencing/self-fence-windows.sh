@@ -1,5 +1,5 @@
 #!/bin/bash
-# Self-fencing on modelled Windows hosts: a real batond, and the watcher as a real process of a real PowerShell.
+# Tests self-fencing on modelled Windows hosts, with a real batond and the watcher in a real PowerShell process.
 # shellcheck disable=SC2317  # called through ok and wait_for
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
@@ -18,18 +18,18 @@ is_clean() {
         [ -z "$(state "$1" password)$(state "$1" grant)" ]
 }
 has_new_watcher() { [ -n "$(watcher_of "$1")" ] && [ "$(watcher_of "$1")" != "$2" ]; }
-has_passed() { [ "$(state "$1" "$2")" -gt $(($3 + 1500 * lease)) ]; } # SERVER SOURCE SINCE: a lease and a half
+has_passed() { [ "$(state "$1" "$2")" -gt $(($3 + 1500 * lease)) ]; } # SERVER SOURCE SINCE: 1.5 leases later
 is_armed() {
     is_guarded "$1" && status_is "any(.nodes[] | select(.name == \"$1\") | .probes[]; .name == \"watcher\" and (.detail | test(\"^armed\")))"
 }
 
 change 'lab.server02.faults.no_tasks = true'
 preflight
-ok "preflight plays the protocol, with the share's own login" found ok self-fencing server01 "a failover waits"
-ok "and finds a task that does not start" found fail self-fencing server02 "does not start"
+ok "preflight tests the protocol, with the share's own login" found ok self-fencing server01 "a failover waits"
+ok "preflight finds a task that does not start" found fail self-fencing server02 "does not start"
 change 'lab.server02.faults = {}'
 ok "preflight leaves no task" is_clean server02
-ok "nor a grant" is 'for path in pairs(lab.shares[ [[\\NAS01\SmarterMail]] ].directories) do
+ok "preflight leaves no grant" is 'for path in pairs(lab.shares[ [[\\NAS01\SmarterMail]] ].directories) do
     if path:find [[baton%-fence\mail\server0.\]] then return path end end' nil
 
 start_batond
@@ -38,7 +38,7 @@ ok "only SYSTEM and administrators can read the password" is 'return lab.server0
 watcher=$(watcher_of server01)
 kill -s STOP "$watcher"
 soon "a watcher that hangs is replaced" has_new_watcher server01 "$watcher"
-soon "and ended" not kill -0 "$watcher"
+soon "the hung watcher is killed" not kill -0 "$watcher"
 soon "server01 is armed again" is_armed server01
 
 watcher=$(watcher_of server01)
@@ -49,26 +49,26 @@ soon "batond is back" is_armed server01
 change 'lab.server01.faults.no_share = true'
 soon "batond renews the lease while the share is gone" has_passed server01 controller "$(state server01 good_until)"
 ok "the service was never touched" changes_are ""
-ok "nor the watcher" test "$(watcher_of server01)" = "$watcher"
+ok "the watcher was never restarted" test "$(watcher_of server01)" = "$watcher"
 
 change 'lab.server01.faults.down = true'
-soon "server01 has lost both: server02 starts" serves server02
+soon "server01 has lost controller and share: server02 starts" serves server02
 ok "the watcher has killed the service" has_changed "server01: process of MailService killed"
-ok "and has forgotten the password" test -z "$(state server01 password)"
+ok "the watcher has deleted the password" test -z "$(state server01 password)"
 change 'lab.server01.faults, lab.log = {}, {}'
 soon "server02 is armed" is_armed server02
 soon "the task of server01 is removed" is_clean server01
 
 change 'lab.server02.faults.down = true'
 soon "server02 has lost only the controller: server01 starts" serves server01
-ok "the watcher has stopped the service in order" has_changed "server02: service MailService Stopped"
+ok "the watcher has stopped the service cleanly" has_changed "server02: service MailService Stopped"
 change 'lab.server02.faults = {}'
 soon "server01 is armed" is_armed server01
 
-ok "a planned move" ask failover mail --wait --reason test
-soon "disarms the old node" is_clean server01
-soon "and arms the new one" is_armed server02
-ok "a pause" ask pause mail --reason test
-soon "disarms" is_clean server02
+ok "a planned move" run_baton failover mail --wait --reason test
+soon "the move disarms the old node" is_clean server01
+soon "the move arms the new node" is_armed server02
+ok "a pause" run_baton pause mail --reason test
+soon "the pause disarms the watcher" is_clean server02
 ok "the service never ran on both, despite its recovery action" never_two
 finish

@@ -1,7 +1,8 @@
 #!/bin/bash
-# self-fence.sh BUILD [PROTOCOL [LEASE]]: two servers, a share and no power switch. A dead server is replaced after its
-# lease, one that is cut off resets itself first, one that still has the share stops in order, and a planned move waits
-# for no lease. The share is nfs4, nfs3 or smb; with --long all three are tried, and the shortest lease.
+# self-fence.sh BUILD [PROTOCOL [LEASE]]: tests self-fencing with two servers, a share and no power switch. A dead
+# server is replaced after its lease, an isolated server resets itself first, a server that still reaches the share
+# stops cleanly, and a planned move does not wait for a lease. PROTOCOL is nfs4, nfs3 or smb; --long tests all three,
+# and the shortest lease.
 if [ $# -eq 1 ] && [ -n "${BATON_TEST_LONG:-}" ]; then
     "$0" "$1" nfs4 && "$0" "$1" nfs3 && "$0" "$1" smb && exec "$0" "$1" nfs3 5
     exit
@@ -17,7 +18,7 @@ preflight_passes() {
     lab_baton preflight --config "$LAB_DIR/controller/baton.xml" --json |
         jq -e '[.groups[].checks[] | select(.name == "self-fencing")] | debug | length > 0 and all(.outcome == "ok")'
 }
-check "preflight plays the protocol" preflight_passes
+check "preflight tests the self-fencing protocol" preflight_passes
 check "the standby has no watcher" not has_watcher server02
 
 began=$EPOCHREALTIME
@@ -35,7 +36,7 @@ require "server01 takes over from a server that is cut off" wait_for 150 lab_is_
 check "server02 has reset itself" has_rebooted server02 "$boot"
 check "its console says why" grep 'baton: neither the controller nor the share' "$LAB_DIR/server02/console"
 lab_reconnect
-# Its mount may have failed at boot.
+# server02's mount may have failed at boot, so wait longer.
 require "server01 is protected" wait_for 180 is_protected server01
 
 boot=$(boot_of server01)
@@ -48,6 +49,6 @@ require "server02 is protected again" wait_for 120 is_protected server02
 boot=$(boot_of server02) revocations=$(lab_log | grep -c 'is revoked')
 check "a planned move works" lab_baton failover --wait
 require "server01 is protected again" wait_for 60 is_protected server01
-check "it has waited for no lease" test "$(lab_log | grep -c 'is revoked')" = "$revocations"
+check "the planned move has not waited for a lease" test "$(lab_log | grep -c 'is revoked')" = "$revocations"
 check "the watcher of server02 has ended" wait_for 10 not has_watcher server02
 check "server02 was not reset" not has_rebooted server02 "$boot"

@@ -1,19 +1,19 @@
 #!/bin/bash
-# TWO MACHINES of baton-fencing(7), with its example: batond runs on the standby, under its own unit.
+# Tests the example of "Two machines" in baton-fencing(7): batond runs on the standby, under its own unit.
 # shellcheck source=tests/live/fencing/common
 . "$(dirname "$0")/common"
 lab_enter kernel "$@"
 lab_up records
 LAB_AT=server02
 
-# The example, with the lab's addresses, service and login, and the times of a slow guest.
+# Prints the manual's example, with the lab's addresses, service and login, and timings for a slow guest.
 print_configuration() {
     local pair elements=''
     for pair in "${LAB_SLOW_GUEST[@]}" sudo=true failback=false; do
         elements+="<set name=\"${pair%%=*}\" value=\"${pair#*=}\"/>"
     done
-    sed -n '/example: config two-machines/,/^\.Ed/{/^\./!p}' "$LAB_ROOT/tools/man/baton-fencing.7" |
-        sed "s,10\.9\.0\.100,$LAB_FLOATING,; s,10\.9\.0\.,$LAB_NET.1,; s,eth0,$LAB_INTERFACE,; s,/srv/mail,$LAB_SHARE,
+    (lab_load manual && manual_example baton-fencing.7 config two-machines) |
+        sed "s,/srv/mail,$LAB_SHARE,
             s,postfix.service\" port=\"25,records.service\" port=\"$SERVICE_PORT,
             s,user=\"root\",user=\"$LAB_LOGIN\" identity=\"id\" known-hosts=\"known_hosts\",
             s,<fence .*,&<readiness enabled=\"no\"/><policy>$elements</policy>,"
@@ -48,8 +48,8 @@ check "the status warns" wait_for 30 lab_headline_has "$WARNING"
 lab_boot server01
 require "the primary is back as a standby" wait_for 180 lab_all_well server02
 check "baton check is not OK" not lab_baton check
-check "it has the warning" output_has "$WARNING"
-check "the JSON has it" lab_status '.nodes[1].is_controller and .headline.level == "warning"'
+check "baton check prints the warning" output_has "$WARNING"
+check "the JSON status has the warning" lab_status '.nodes[1].is_controller and .headline.level == "warning"'
 check "a fence drill is refused" not lab_baton drill mail --fence --yes
 check "the refusal says why" output_has "$WARNING"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
-# From the packages to a guarded Redis with nothing but baton-any-service(7), on three fresh installations of Debian.
-# This script types the page's commands and answers, and counts them. It provides only what the page says that the
-# reader has: a network, alice, /srv/shared and the packages.
+# Follows baton-any-service(7) from the packages to a managed Redis, on three fresh Debian installations. This script
+# types the page's commands and answers, and counts them. It provides only the prerequisites that the page lists: a
+# network, the user alice, /srv/shared and the packages.
 # shellcheck disable=SC2016  # scripts for the servers' shells
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces expect
@@ -14,12 +14,13 @@ lab_load services/redis
 LAB_IMAGE=$LAB_BUILD/lab/debian LAB_GROUP=redis
 page=baton-any-service.7 password=wonderland commands=0 lines=0
 lab_machines
-lab_each manual_add_user alice $password sudo && cp "$LAB_BUILD"/lab/packages/*.deb "$(lab_disk server03)/" || exit 2
+lab_each manual_add_user alice $password sudo &&
+    install -D -m 644 -t "$(lab_disk server03)/build/packages" "$LAB_BUILD"/lab/packages/*.deb || exit 2
 
-# A line for each question: its words, a tab, what is typed.
+# Prints one line per prompt: the prompt's text, a tab, and the answer.
 answers() {
-    sed -n '/^\.\\" answers$/,/^\.El/ { /^\.It Em/d; s/^\.It //p }' "$LAB_ROOT/tools/man/$page" | manual_translate |
-        sed "s/ Ta /\t/; s/(alice's.*/$password/; s/ *(.*//"
+    sed -n '/^<!-- answers -->$/,/^$/ s/^| \(.*\) | \(.*\) |$/\1\t\2/p' "$(manual_file $page)" | manual_translate |
+        sed "1,2d; s/(alice's.*/$password/; s/ *(.*//"
 }
 answer_new() {
     ANSWERS=$(answers) expect -f - -- "$LAB_DIR/lab" on server03 sh -c "$(manual_example $page guide new)" <<'END'
@@ -34,9 +35,10 @@ exit [lindex [wait] 3]
 END
 }
 
-begun=$SECONDS
-while read -r -u 3 _ _ _ name machines; do
-    for machine in ${machines/monitor/server03}; do
+# The packages are built already.
+prologue='export DEBIAN_FRONTEND=noninteractive; tools/package() { :; }' begun=$SECONDS
+while read -r -u 3 name machines; do
+    for machine in ${machines/controller/server03}; do
         lines=$((lines + $(manual_example $page guide "$name" | wc -l)))
         commands=$((commands + $(manual_example $page guide "$name" | awk '!text { n++ } /END$/ { text = !text } END { print n }')))
         if [ "$name" = new ]; then
@@ -44,14 +46,14 @@ while read -r -u 3 _ _ _ name machines; do
             require "baton new" answer_new
             guarded=$((SECONDS - begun)) typed="$commands commands in $lines lines, and $(answers | wc -l) answers"
         else
-            require "$name on $machine" manual_type "$machine" $page "$name" 'export DEBIAN_FRONTEND=noninteractive'
+            require "$name on $machine" manual_type "$machine" $page "$name" "$prologue"
         fi
         grep -v '^+' "$LAB_DIR/output" >"$LAB_DIR/$name.$machine"
     done
-done 3< <(grep '^\.\\" example: guide' "$LAB_ROOT/tools/man/$page")
+done 3< <(sed -n 's/^<!-- example: guide \(.*\) -->$/\1/p' "$(manual_file $page)")
 cat "$LAB_DIR"/{new,try}.server03
 
-# ---- What the page promises ---------------------------------------------------------------------
+# ---- Results that the page describes ------------------------------------------------------------
 
 serves() { # SERVER OTHER
     lab_served_by "$1" && ! lab_on "$2" systemctl is-active redis-server &&
@@ -64,7 +66,7 @@ done
 check "batond starts at boot" lab_on server03 systemctl is-enabled batond
 check "server02 serves what server01 wrote" wait_for 10 serves server02 server01
 
-# Debian's unit restarts Redis by itself, so it is broken for good.
+# Debian's unit restarts Redis automatically, so break its configuration as well.
 lab_on server02 sh -c 'echo nonsense >>/etc/redis/redis.conf' && lab_kill_service server02
 check "Redis dies on server02, and server01 takes over" wait_for 180 serves server01 server02
 

@@ -1,7 +1,7 @@
 #!/bin/bash
-# tools/test where it may do less than here: as an ordinary user, as root in a container without rights,
-# and as root in a chroot. A few tests each time: those that need nothing pass, the others are left out
-# with the reason, and nothing fails.
+# Runs a few tests through tools/test with reduced privileges: as an ordinary user, as root in an unprivileged
+# container, and as root in a chroot. Tests without requirements must pass, the others must be skipped with a reason,
+# and none may fail.
 set -u
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 # shellcheck source=tests/able
@@ -10,14 +10,14 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/baton-anywhere.XXXXXX") || exit 2
 trap 'rm -rf --one-file-system "$work"' EXIT
 trap 'exit 130' INT TERM
 passed=0 failed=0
-tests='^(test_fsm|test_trust|tree/layout|live/services/postfix-status.sh)$' # the last wants a network of its own
+tests='^(test_fsm|test_trust|tree/layout|live/services/postfix-status.sh)$' # the last needs a network namespace
 
-# A checkout of its own, in which nothing is built.
+# Use a separate checkout without build results.
 (cd "$root" && git ls-files -z --cached --others --exclude-standard |
     tar --null --verbatim-files-from -T - --ignore-failed-read -cf - 2>/dev/null) | (mkdir "$work/tree" && tar -C "$work/tree" -xf -)
 chmod 755 "$work"
 
-ends_well() { # WHERE REASON COMMAND…: the count is the last line
+ends_well() { # TITLE REASON COMMAND…: checks the totals on the last line
     local where=$1 reason=$2 last
     shift 2
     rm -rf "$work/tree/build"
@@ -35,7 +35,7 @@ ends_well() { # WHERE REASON COMMAND…: the count is the last line
 
 ends_well "root in a container" "root may make no namespaces here" "$root/tests/live/support/in-container"
 
-# Its root is a folder that nothing is mounted on, so that no mount namespace can be made in it.
+# The chroot's root is not a mount point, so no mount namespace can be created in it.
 # shellcheck disable=SC2016  # the inner shell's
 in_chroot='
     mkdir "$0/machine" && cd "$0/machine" || exit

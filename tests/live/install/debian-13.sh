@@ -1,27 +1,27 @@
 #!/bin/bash
-# The README's two commands on a bare Debian 13, in a chroot from debootstrap. Then whether apt has every other
-# package of tools/packages there.
+# Runs the README's commands, tools/demo and tools/test, in a minimal Debian 13 chroot made by debootstrap. Then builds
+# Baton's Debian packages in the chroot, and checks that apt can install every other package in tools/packages.
 #
-#   debian-13.sh BUILD [FOLDER]    FOLDER: an installation to use and keep, instead of a new one
+#   debian-13.sh BUILD [FOLDER]    FOLDER: a chroot to use and keep, instead of a temporary one
 set -u -o pipefail
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 # shellcheck source=tests/able
 . "$root/tests/able" namespaces git
-"$root/tools/install-packages" package || exit 1
+"$root/tools/install-packages" deb-test || exit 1
 work=$(mktemp -d "${TMPDIR:-/tmp}/baton-debian.XXXXXX") || exit 2
 trap 'rm -rf --one-file-system "$work"' EXIT
 trap 'exit 130' INT TERM
 debian=${2:-$work/debian} passed=0 failed=0
 
-# The root of a chroot must be a mount point, or no namespaces can be made in it.
+# Runs a command line in the chroot. Its root is bind-mounted, because creating namespaces requires a mount point.
 inside() { # COMMAND_LINE
-    # shellcheck disable=SC2016  # for the inner shell
+    # shellcheck disable=SC2016  # the inner shell expands these variables
     unshare --mount --pid --fork --kill-child sh -ec 'mount --bind "$0" "$0"; cd "$0"
         mount -t proc proc proc; mount --rbind /sys sys; mount --rbind /dev dev
         exec chroot . env -i PATH=/usr/sbin:/usr/bin HOME=/root sh -c "cd /baton && $1"' "$debian" "$1" </dev/null
 }
 
-check() { # WHAT COMMAND…
+check() { # TITLE COMMAND…
     if "${@:2}" 2>&1 | tee "$work/output.${1//[ \/]/-}" | sed 's/^/| /'; then
         passed=$((passed + 1))
     else
@@ -37,9 +37,10 @@ cp /etc/resolv.conf /etc/hosts "$debian/etc/" && mkdir -p "$debian/baton" || exi
     tar --null --verbatim-files-from -T - --ignore-failed-read -cf -) | tar -C "$debian/baton" -xf - || exit 2
 
 check "tools/demo" inside tools/demo
-check "its servers had a systemd" grep -q "its own systemd" "$work/output.tools-demo"
+check "the demo's servers ran systemd" grep -q "its own systemd" "$work/output.tools-demo"
 check "tools/test" inside tools/test
-# shellcheck disable=SC2016  # for the shell inside
-check "apt has all packages" inside 'apt-get install -qqs --no-install-recommends $(tools/install-packages --missing all package bench) >/dev/null'
+check "the Debian packages pass lintian" inside "tools/package --lint"
+# shellcheck disable=SC2016  # the shell in the chroot runs the command substitution
+check "apt can install all listed packages" inside 'apt-get install -qqs --no-install-recommends $(tools/install-packages --missing all deb deb-test rpm image bench) >/dev/null'
 echo "$passed passed, $failed failed"
 [ $failed -eq 0 ]

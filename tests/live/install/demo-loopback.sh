@@ -1,7 +1,5 @@
 #!/bin/bash
-# The demo once more with no other rights than Docker gives to root: it then runs on loopback.
-#
-#   demo-loopback.sh BUILD_DIRECTORY
+# Runs the demo with only the capabilities that Docker gives to root, so that it uses the loopback level.
 set -u
 
 if ! unshare --net true 2>/dev/null; then

@@ -1,5 +1,5 @@
 #!/bin/bash
-# `tools/demo smartermail` as a test: on the modelled hosts if there is a PowerShell, and in the simulator.
+# Tests `tools/demo smartermail` in the simulator and, if PowerShell is available, on the modelled Windows hosts.
 set -u
 top=$(cd "$(dirname "$0")/../../.." && pwd) && build=$(realpath "$1") || exit 2
 work=$(mktemp -d "${TMPDIR:-/tmp}/demo-XXXXXX") || exit 2

@@ -1,8 +1,6 @@
 #!/bin/bash
-# The demo, as a test: real mail servers, two kills, two failbacks, no accepted mail lost.
-# It fails where a move does not happen or a mail is missing; its times are no verdict.
-#
-#   demo.sh BUILD_DIRECTORY
+# Runs the demo as a test: real mail servers, two kills and two failbacks. Fails if a move does not happen or an
+# accepted mail is missing. The measured times are not checked.
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" root postfix dovecot sshd jq

@@ -1,7 +1,7 @@
 #!/bin/bash
-# The guide baton-floating-ip(7), as somebody follows it: its configuration and its commands, in their order.
-# Then the part of baton-security(7) that restricts Baton's key to what Baton does.
-# Only apt is replaced, by an installation of this build. any-service.sh and package.sh have the real one.
+# Follows the guide baton-floating-ip(7), with its configuration and its commands in order, and then the section of
+# baton-security(7) that restricts Baton's ssh key. Only apt is replaced, by an installation of this build;
+# any-service.sh and package.sh use the real apt.
 # shellcheck disable=SC2016  # scripts for the servers' shells
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
@@ -12,12 +12,12 @@ LAB_SHARE=/srv/mail
 lab_machines
 lab_parallel "${LAB_NODES[*]}" service_install && lab_install_baton server03 || exit 2
 lab_start_client
-# The reader can log in as root already.
+# The guide assumes that the reader can already log in as root.
 home=$(lab_on server03 printenv HOME)
 lab_write server03 "$home/.ssh/id_ed25519" 600 <"$LAB_DIR/controller/id"
 lab_write server03 "$home/.ssh/known_hosts" <"$LAB_DIR/controller/known_hosts"
 
-monitor() { # PAGE NAME
+run_on_controller() { # PAGE NAME
     manual_type server03 "$1" "$2" 'baton() {
         case "$*" in
         "status --watch") ;;
@@ -38,44 +38,44 @@ for host in "${LAB_NODES[@]}"; do
     check "$host has no floating address in a file" not lab_on "$host" sh -c "${commands[0]}"
     check "$host has the share" lab_on "$host" sh -c "${commands[1]}"
 done
-require "keys" monitor $page keys
+require "keys" run_on_controller $page keys
 # The service on server01 is killed twice. By default, the second time within ten minutes moves it.
 quick=$(printf '<set name="%s" value="%s"/>' every 0.3 restart_deadline 60 restarts 3)
 manual_example $page config floating-ip | sed "s,\(<policy [^>]*\)/>,\1>$quick</policy>," |
     lab_write server03 /etc/baton/baton.xml
-require "check" monitor $page check
-misses_only_a_drill() { output_has "baton drill mail" && ! output_has "can't be reached"; }
-check "preflight finds only what was not done yet" misses_only_a_drill
-require "start" monitor $page start
+require "check" run_on_controller $page check
+misses_only_a_drill() { output_has "baton drill mail" && ! output_has "must exit with 0 and not prompt"; }
+check "preflight reports only the missing drill" misses_only_a_drill
+require "start" run_on_controller $page start
 : >"$LAB_DIR/server03/runs-batond"
 require "server01 gets the floating address" wait_for 60 lab_all_well server01
-check "the first move" monitor $page move
-check "it ends where it began" wait_for 10 lab_is_active server01
+check "the first move" run_on_controller $page move
+check "server01 is active again after the move" wait_for 10 lab_is_active server01
 
 check "the mail service is killed, and comes back" is_restarted_after_kill server01
 check "it was restarted in place" wait_for 10 history_has 'restart in place.*ok'
-check "ssh as Baton uses it" monitor baton-failures.7 as-baton
-check "a host key is replaced" monitor baton-failures.7 new-key
-check "Baton can still log in" monitor baton-failures.7 as-baton
-check "history" monitor $page history
-check "it shows the restart" output_has "restart in place"
+check "the manual's ssh command logs in as Baton does" run_on_controller baton-failures.7 as-baton
+check "a host key is replaced" run_on_controller baton-failures.7 new-key
+check "Baton can still log in" run_on_controller baton-failures.7 as-baton
+check "history" run_on_controller $page history
+check "the history shows the restart" output_has "restart in place"
 check "nothing has moved" wait_for 10 lab_is_active server01
 
 # ---- A restricted key ----------------------------------------------------------------------------
 
-require "the key is restricted" monitor baton-security.7 restrict
+require "the key is restricted" run_on_controller baton-security.7 restrict
 
 by_key() {
     lab_on server03 ssh -F /dev/null -o BatchMode=yes -i /etc/baton/id_ed25519 -o IdentitiesOnly=yes "root@$(lab_address server01)" "$@"
 }
-check "the key opens nothing else" not by_key cat /etc/shadow
-check "it says why" output_has "restricted"
+check "the key allows no other command" not by_key cat /etc/shadow
+check "the refusal gives the reason" output_has "restricted"
 check "server02 is ready" wait_for 60 lab_all_well server01
-check "the key is enough for moves" monitor baton-floating-ip.7 move
-check "and for preflight" monitor baton-floating-ip.7 check
-check "of which nothing was refused" not output_has "restricted key"
-check "and to repair the service" is_restarted_after_kill server01
-check "it ends where it began" wait_for 30 lab_is_active server01
-check "nothing of Baton was refused" not history_has "restricted key"
+check "the key is enough for moves" run_on_controller baton-floating-ip.7 move
+check "the key is enough for preflight" run_on_controller baton-floating-ip.7 check
+check "no preflight command was refused" not output_has "restricted key"
+check "the key is enough to repair the service" is_restarted_after_kill server01
+check "server01 is active at the end" wait_for 30 lab_is_active server01
+check "the history has no refused command" not history_has "restricted key"
 refused_nothing() { ! lab_on "$1" journalctl -q -t baton-node | grep .; }
-check "nor do the servers know of a refusal" lab_parallel "${LAB_NODES[*]}" refused_nothing
+check "the servers have logged no refused command" lab_parallel "${LAB_NODES[*]}" refused_nothing

@@ -1,6 +1,6 @@
 #!/bin/bash
-# `baton new` offers self-fencing to servers with a kernel of their own and a share on NFS, and what it promises is true.
-# new.sh has the servers that it is refused to.
+# `baton new` offers self-fencing for servers with their own kernel and an NFS share, and the result works as described.
+# new.sh covers the servers for which self-fencing is refused.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" expect
 # shellcheck source=tests/lab/lab
@@ -14,7 +14,7 @@ flags=(--config "$dir/baton.xml" --servers "$(lab_address server01),$(lab_addres
     --user "$LAB_LOGIN" --unit records --port "$SERVICE_PORT" --address "$LAB_FLOATING" --share "$LAB_SHARE" --take-over)
 fence='<fence kind="self"/>'
 
-# The controller has no systemd to start batond, so one runs already, for another group.
+# The controller host has no systemd to start batond, so start batond here, with another group.
 lab_configure_groups <<END && LAB_GROUP=other lab_start_batond && lab_serve_on server01 || lab_broken "can't begin"
 <group name="other">
   <resources><commands name="other" start="touch $dir/other" stop="rm -f $dir/other" status="test -e $dir/other || exit 3"/></resources>
@@ -25,8 +25,8 @@ export SSH_AUTH_SOCK=$LAB_DIR/agent.sock
 ssh-agent -a "$SSH_AUTH_SOCK" >/dev/null && ssh-add -q "$dir/id" || lab_broken "can't start ssh-agent"
 
 plans() { lab_baton new "${flags[@]}" --dry-run "$@" </dev/null >"$LAB_DIR/said" 2>&1 || { cat "$LAB_DIR/said" && false; }; }
-said() { grep -F -- "$1" "$LAB_DIR/said" || { cat "$LAB_DIR/said" && false; }; }
-answers() { # ANSWER: to the question on a terminal
+printed() { grep -F -- "$1" "$LAB_DIR/said" || { cat "$LAB_DIR/said" && false; }; }
+answers() { # ANSWER: typed at the self-fencing prompt
     expect -f - -- "$1" "$LAB_DIR/lab" baton new records "${flags[@]}" --dry-run >"$LAB_DIR/said" 2>&1 <<'END'
 set timeout 200
 spawn -noecho {*}[lrange $argv 1 end]
@@ -37,19 +37,19 @@ END
 }
 
 check "a plan with --yes" plans --yes
-check "... offers it, with its price" said "The price: the active server resets itself"
-check "... recommends the hypervisor's fence" said "server01 is a virtual machine (uml)"
-check "... and does not turn it on" not said "$fence"
+check "... offers it, with its drawback" printed "The drawback: the active server resets itself"
+check "... recommends the hypervisor's fence" printed "server01 is a virtual machine (uml)"
+check "... and does not turn it on" not printed "$fence"
 check "Enter" answers ""
-check "... does not turn it on" not said "$fence"
+check "... does not turn it on" not printed "$fence"
 check "y" answers y
-check "... does" said "$fence"
+check "... does" printed "$fence"
 check "a local directory is refused" not plans --share /opt --fence self
-check "... and it says why" said "not on a mount of NFS or SMB"
+check "... and it says why" printed "not on a mount of NFS or SMB"
 check "nothing was written to the share so far" not lab_on_share test -e .baton-fence
 
 require "--fence self" lab_baton new "${flags[@]}" --fence self --yes </dev/null
 check "... says that it is armed" output_has "Self-fencing is armed"
-check "... and that is true" lab_on server01 test -e /run/baton-watcher/records/grant </dev/null
+check "... and the watcher has a grant" lab_on server01 test -e /run/baton-watcher/records/grant </dev/null
 lab_power_off server01
-check "... server02 replaces a dead server without a person" wait_for 180 lab_is_active server02
+check "... server02 replaces a dead server automatically" wait_for 180 lab_is_active server02

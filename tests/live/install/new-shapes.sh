@@ -1,5 +1,5 @@
 #!/bin/bash
-# `baton new` for a service on a disk, and for an address in front of a service that runs on both servers.
+# Tests `baton new` for a service on a shared disk, and for a floating address in front of a service on both servers.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" expect fuser /usr/lib/ocf/resource.d/heartbeat/Filesystem
 # shellcheck source=tests/lab/lab
@@ -9,7 +9,7 @@ lab_load manual
 LAB_GROUP=records
 lab_load services/records
 SERVICE_STANDBY=hot
-service_writers() { :; } # With the proxy both run.
+service_writers() { :; } # The proxy runs on both servers.
 lab_machines
 lab_each service_install && lab_start_client && lab_install_baton server03 && mkdir "$LAB_DIR/files" &&
     lab_make_loop_disk "$LAB_DIR/files" && lab_each lab_add_loop_disk /dev/disk0 &&
@@ -24,20 +24,20 @@ runs() { lab_on "$1" systemctl is-active records; }
 is_mounted() { lab_on "$1" findmnt /srv/data; }
 disk=(--device /dev/disk0 --directory /srv/data)
 
-check "an unknown shape" refuses "give share, disk or proxy" --shape tape
-check "a proxy without an address" refuses "needs a floating address" --shape proxy --address none
-check "a device that is not there" refuses "server01 has no device /dev/none" --device /dev/none
+check "an unknown shape is refused" refuses "it must be share, disk or proxy" --shape tape
+check "a proxy without an address is refused" refuses "needs a floating address" --shape proxy --address none
+check "a missing device is refused" refuses "server01 has no device /dev/none" --device /dev/none
 service_start server01
-check "a service that runs without its disk" refuses "move its data to that disk" "${disk[@]}" --take-over
+check "a service that runs without its disk is refused" refuses "move its data to that disk" "${disk[@]}" --take-over
 lab_on server01 systemctl stop records
 
 lab_on server02 mount --mkdir /dev/disk0 /srv/data
-check "another directory than the disk has" refuses "is mounted on /srv/data on server02" --device /dev/disk0 --directory /mnt
+check "a directory other than the disk's mount point is refused" refuses "is mounted on /srv/data on server02" --device /dev/disk0 --directory /mnt
 require "a service on a disk" new --device /dev/disk0 --take-over --yes
 check "... starts where the disk is mounted" wait_for 30 lab_is_active server02
 check "... and moves" lab_baton failback --wait
 check "... with its disk" is_mounted server01
-check "... which leaves the other server" not is_mounted server02
+check "... which is unmounted on the other server" not is_mounted server02
 
 lab_on server03 sh -c 'systemctl --quiet disable --now batond; rm -rf /etc/baton/* /var/lib/baton/*'
 lab_each lab_on rm -rf /var/lib/baton-fencing-tokens
@@ -56,4 +56,4 @@ require "an address in front of a proxy" talk "Which shape" proxy "ARP fence on"
 check "... which is started on both servers" runs server02
 check "... and at boot" lab_on server02 systemctl is-enabled records
 lab_power_off server01
-check "... leaves a dead server by itself" wait_for 60 lab_is_active server02
+check "... and moves off a dead server automatically" wait_for 60 lab_is_active server02

@@ -1,5 +1,5 @@
 #!/bin/bash
-# `baton new` on modelled Windows hosts: from two servers and an account to a guarded pair, with no XML written by hand.
+# Tests `baton new` on modelled Windows hosts: from two servers and an account to a managed pair, without editing XML.
 # shellcheck disable=SC2317,SC2016  # The parts are called by their names. A name has a dollar.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" expect
@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../support/windows-test" "$@"
 in_parts existing_mail finished_pair any_service
 hosts_start && hosts_as_documented && hosts_configure && change 'lab.hurry() lab.open_ports()' || exit 1
-# Only the folders of this test stay, and a group that is turned off.
+# Keep only the test's directory settings, and add a disabled group.
 sed -i '/<group/,/<\/group>/d; /<secret/d' "$work/baton.xml"
 sed -i '$d' "$work/baton.xml"
 cat >>"$work/baton.xml" <<END
@@ -27,7 +27,7 @@ new() {
         </dev/null 2>&1 | tee "$work/last"
     return "${PIPESTATUS[0]}"
 }
-refuses() { ! new "${@:2}" && says "$1"; } # TEXT OPTION…
+refuses() { ! new "${@:2}" && printed "$1"; } # TEXT OPTION…
 has() { grep -F -- "$1" "$work/baton.xml" || { cat "$work/baton.xml" && false; }; }
 left_nothing() { ! grep '"mail' "$work/baton.xml" && ! ls "$work"/mail-*; }
 answer_new() {
@@ -54,7 +54,7 @@ END
 }
 answer_migrate() { printf 'y\n%.0s' {1..9} | script -qefc "$build/tools/baton/baton migrate mail --config $work/baton.xml" /dev/null; }
 
-# Nothing has the name that the source document gives it.
+# No folder, interface or pool has the name that SmarterMail's documentation uses.
 existing_mail() {
     change 'local P = [[D:\Apps\SmarterMail\Service]]
         lab.shares[ [[\\NAS01\SmarterMail]] ].files = {}
@@ -70,9 +70,9 @@ existing_mail() {
         end'
     require "1: baton new, on a terminal" answer_new
     [ -z "${BATON_TEST_SHOW:-}" ] || cat "$work/last"
-    ok "it names the cluster and the interfaces" says "127.0.0.100/8 Ethernet 1, 127.0.0.100/8 Ethernet 2"
-    ok "and the site" says "the IIS site SmarterMail in the pool Web Mail"
-    ok "and leads to migrate" says "baton migrate mail"
+    ok "baton new names the cluster and the interfaces" printed "127.0.0.100/8 Ethernet 1, 127.0.0.100/8 Ethernet 2"
+    ok "baton new names the IIS site" printed "the IIS site SmarterMail in the application pool Web Mail"
+    ok "baton new suggests baton migrate" printed "baton migrate mail"
     ok "the nodes have their computers' names" has '<node name="server02" address="127.0.0.3"'
     ok "no password is in the configuration" not has 'pa ss'
     ok "the standby is stopped, and nothing starts at boot" is 'local one, two = lab.server01.services.MailService,
@@ -80,7 +80,7 @@ existing_mail() {
     require "2: baton migrate" answer_migrate
     start_batond
     require "3: batond guards the pair" wait_for 120 is_guarded server01
-    ok "and is armed" wait_for 120 status_is 'any(.nodes[].probes[]; .name == "watcher" and (.detail | test("^armed")))'
+    ok "the watcher is armed" wait_for 120 status_is 'any(.nodes[].probes[]; .name == "watcher" and (.detail | test("^armed")))'
     change 'lab.power_off(lab.server01)'
     ok "a dead server is replaced" wait_for 180 serves server02
 }
@@ -88,24 +88,24 @@ existing_mail() {
 finished_pair() {
     echo wrong >"$work/wrong"
     password=$work/wrong ok "a refused account gets advice about UAC" refuses LocalAccountTokenFilterPolicy
-    ok "and is tried once" is 'return #lab.refusals' 1
+    ok "the refused account is tried only once" is 'return #lab.refusals' 1
     change 'lab.server02.nlb.state = "Started"'
-    ok "two started NLB nodes" refuses "On the standby, run: Stop-NlbClusterNode"
+    ok "two started NLB nodes are refused" refuses "On the standby, run: Stop-NlbClusterNode"
     change 'lab.server02.nlb.state, lab.server02.nlb.address = "Stopped", nil'
-    ok "a server outside the cluster" refuses "server02 is not in the NLB cluster 127.0.0.100"
+    ok "a server outside the cluster is refused" refuses "server02 is not in the NLB cluster 127.0.0.100"
     change 'lab.server02.nlb.address, lab.server02.nlb.initial = "127.0.0.100", "Started"
         lab.server02.services.MailService.start = "Automatic"'
-    ok "a failed check" refuses "Set-NlbClusterNode -InitialHostState Stopped" --take-over "${share_login[@]}"
-    ok "takes all back" left_nothing
-    ok "on the server too" is 'return lab.server02.services.MailService.start' Automatic
+    ok "a failed check aborts baton new" refuses "Set-NlbClusterNode -InitialHostState Stopped" --take-over "${share_login[@]}"
+    ok "the configuration is rolled back" left_nothing
+    ok "the changes on the server are rolled back" is 'return lab.server02.services.MailService.start' Automatic
     change 'lab.server02.nlb.initial = "Stopped"'
     start_batond
     require "batond runs" wait_for 20 test -S "$work/control.sock"
     ok "a pair that works needs only the servers and the accounts" new --take-over "${share_login[@]}"
-    ok "it is guarded" says "mail is guarded"
-    ok "with the share of its failoverConfig.xml" has '<share path="\\NAS01\SmarterMail" user="NAS01\mail"'
+    ok "the pair is ready for a failover" printed "mail is ready for a failover"
+    ok "the group uses the share from failoverConfig.xml" has '<share path="\\NAS01\SmarterMail" user="NAS01\mail"'
     ok "nothing was touched" changes_are ""
-    ok "a second group for it is refused" refuses "guards MailService on server01 already" second
+    ok "a second group for it is refused" refuses "already manages MailService on server01" second
 }
 
 any_service() {
@@ -118,11 +118,11 @@ any_service() {
         end'
     start_batond
     require "batond runs" wait_for 20 test -S "$work/control.sock"
-    ok "an unknown service" refuses "server01 has no service Nothing" --unit Nothing
+    ok "an unknown service is refused" refuses "server01 has no service Nothing" --unit Nothing
     require "any service, without NLB" new --unit 'SQL Server (ERP)' --address 127.0.0.100 --take-over
-    ok "it has the resource list of Linux" has '<address ip="127.0.0.100/8" interface="Ethernet"/>'
-    ok "with the service and its port" has '<service name="MSSQL$ERP" port="1433"/>'
-    ok "a drill" ask drill MSSQL --wait
+    ok "the group has an <address> resource, as on Linux" has '<address ip="127.0.0.100/8" interface="Ethernet"/>'
+    ok "the group has the service and its port" has '<service name="MSSQL$ERP" port="1433"/>'
+    ok "a drill" run_baton drill MSSQL --wait
     change 'lab.log, lab.server01.faults["start-service"] = {}, "denied" lab.crash(lab.server01, "MSSQL$ERP")'
     ok "a service that can't be restarted moves, with its address" wait_for 180 has_changed \
         "server01: address 127.0.0.100 removed.*server02: address 127.0.0.100/8 added; server02: service MSSQL.ERP Running"

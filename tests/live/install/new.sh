@@ -1,6 +1,6 @@
 #!/bin/bash
-# `baton new` on server03, against two servers with Redis, passwords and sudo: by options and on a terminal, as root
-# and as a user with sudo.
+# Runs `baton new` on server03 against two servers with Redis, passwords and sudo: with options and interactively, as
+# root and as a user with sudo.
 # shellcheck disable=SC2016  # scripts for the servers' shells
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" expect redis-server
@@ -26,7 +26,7 @@ on_both prepare && lab_install_baton server03 && echo "$password" | lab_write se
     echo "$two second" | lab_on server03 tee -a /etc/hosts >/dev/null || exit 2
 : >"$LAB_DIR/server03/runs-batond"
 
-# Later options replace these.
+# Default options; options that follow override them.
 flags=(--servers "$one,second" --host-keys "$key1,$key2" --user alice --password-file /opt/password --unit redis
     --address "$LAB_FLOATING")
 
@@ -41,15 +41,15 @@ state() {
     done
 } 2>/dev/null
 is_as_before() { state | diff "$LAB_DIR/before" -; }
-refuses() { state >"$LAB_DIR/before" && ends "$@" && wait_for 60 is_as_before; } # and all stays as it was
-serves() { wait_for 10 lab_served_by "$1" && ! lab_on "$2" systemctl is-active redis-server; } # and the other does not
+refuses() { state >"$LAB_DIR/before" && ends "$@" && wait_for 60 is_as_before; } # and changes nothing
+serves() { wait_for 10 lab_served_by "$1" && ! lab_on "$2" systemctl is-active redis-server; } # SERVER OTHER
 start_afresh() {
     lab_on server03 sh -c 'systemctl --quiet disable --now batond; rm -rf /etc/baton/* /var/lib/baton/*'
     on_both lab_on sh -c "systemctl stop redis-server other; ip address flush to $LAB_FLOATING; : >~/.ssh/authorized_keys
         rm -rf /var/lib/baton-fencing-tokens"
     lab_on client ip neighbour flush to "$LAB_FLOATING"
 }
-# Types each answer after its question; \003 is Ctrl-C.
+# Runs baton new on a terminal and types each answer at its prompt; \003 is Ctrl-C.
 talk() { # CODE QUESTION ANSWER…
     expect -f - -- "${@:2}" >"$LAB_DIR/said" 2>&1 <<'END'
 set timeout 100
@@ -67,40 +67,40 @@ END
 
 check "a missing answer names its option" refuses 2 --servers --yes
 check "--yes trusts no host key" refuses 2 --host-keys --servers "$one,$two" --yes
-check "another host key" refuses 1 "no host key of $one" "${flags[@]}" --host-keys "${key1}x" --yes
-check "root by password, on stock Debian" refuses 1 "may use sudo" "${flags[@]}" --user root --yes
-check "a user without sudo" refuses 1 "sudo on $one refuses bob" "${flags[@]}" --user bob --yes
-check "a unit that is not there" refuses 1 "server01 has no unit reddis" "${flags[@]}" --unit reddis --yes
-check "an address of another machine" refuses 1 "another machine answers" "${flags[@]}" --address "$(lab_address client)" --yes
-check "an address of another network" refuses 2 "in no network" "${flags[@]}" --address 10.77.1.100 --yes
-check "--dry-run says the plan" refuses 0 "disable redis-server.service at boot on server02" "${flags[@]}" --dry-run --yes
+check "a wrong host key is refused" refuses 1 "no host key of $one" "${flags[@]}" --host-keys "${key1}x" --yes
+check "root's password login fails on stock Debian" refuses 1 "may use sudo" "${flags[@]}" --user root --yes
+check "a user without sudo is refused" refuses 1 "sudo on $one refuses bob" "${flags[@]}" --user bob --yes
+check "a missing unit is refused" refuses 1 "server01 has no unit reddis" "${flags[@]}" --unit reddis --yes
+check "an address of another machine is refused" refuses 1 "another machine answers" "${flags[@]}" --address "$(lab_address client)" --yes
+check "an address of another network is refused" refuses 2 "in no network" "${flags[@]}" --address 10.77.1.100 --yes
+check "--dry-run prints the plan" refuses 0 "disable redis-server.service at boot on server02" "${flags[@]}" --dry-run --yes
 check "nothing is done without --yes" refuses 2 --yes "${flags[@]}"
-check "a directory that is not shared: all is taken back" refuses 1 "same share" "${flags[@]}" --share /opt --yes
+check "a directory that is not shared: all changes are undone" refuses 1 "same share" "${flags[@]}" --share /opt --yes
 check "self-fencing needs a share" refuses 1 "the group has no share" "${flags[@]}" --fence self --yes
 check "... and is refused in a container" refuses 1 "server01: the node has no kernel of its own" "${flags[@]}" \
     --share "$LAB_SHARE" --fence self --yes
 check "... where it is not offered" refuses 0 "Self-fencing is not possible" "${flags[@]}" --share "$LAB_SHARE" --dry-run
-check "another fence" refuses 2 "baton-fencing(7)" "${flags[@]}" --fence ipmi --yes
+check "another kind of fence refers to the manual" refuses 2 "baton-fencing(7)" "${flags[@]}" --fence ipmi --yes
 
-# `systemctl disable` runs this generator, which holds it until the signal has been sent.
+# `systemctl disable` runs this generator, which blocks the command until the signal has been sent.
 lab_write server02 /etc/systemd/system-generators/hold 755 <<'END'
 #!/bin/sh
 : >/run/held && timeout 60 sh -c 'until [ -e /run/released ]; do sleep 0.05; done'
 END
 wait_for 60 lab_on server02 test -e /run/held && lab_on server03 sh -c 'kill "$(cat /run/new.pid)"' &&
     lab_on server02 touch /run/released &
-check "a signal among the changes: all is taken back" refuses 130 "taken back" "${flags[@]}" --yes
+check "a signal during the changes: all changes are undone" refuses 130 "All changes were undone" "${flags[@]}" --yes
 let_root_in server02 no
-check "root may not log in at all: all is taken back" refuses 1 PermitRootLogin "${flags[@]}" --yes
+check "root login is disabled: all changes are undone" refuses 1 PermitRootLogin "${flags[@]}" --yes
 let_root_in server02 prohibit-password
 
 # ---- By options, as on stock Debian, where the package has started the service everywhere --------
 
 on_both lab_by_hand systemctl start redis-server
 process=$(lab_on server01 systemctl show -p MainPID redis-server)
-check "--yes takes nothing over" refuses 2 --take-over "${flags[@]}" --yes
-check "a port that does not answer" refuses 1 "port 81 does not answer" "${flags[@]}" --port 81 --take-over --yes
-require "--take-over does" ends 0 "redis-server is guarded" "${flags[@]}" --share "$LAB_SHARE" --take-over --yes
+check "--yes does not take over a running service" refuses 2 --take-over "${flags[@]}" --yes
+check "a port that does not answer is refused" refuses 1 "port 81 does not answer" "${flags[@]}" --port 81 --take-over --yes
+require "--take-over adopts the running service" ends 0 "redis-server is ready for a failover" "${flags[@]}" --share "$LAB_SHARE" --take-over --yes
 check "... it says that there is no fence" grep -F "The group has no fence" "$LAB_DIR/said"
 check "... server01 serves alone" serves server01 server02
 check "... by the same process" test "$(lab_on server01 systemctl show -p MainPID redis-server)" = "$process"
@@ -108,7 +108,7 @@ check "... the unit is disabled" not lab_on server02 systemctl is-enabled redis-
 check "... the key has a line of its own" lab_on server02 sh -c 'grep "^restrict ssh-ed25519" ~/.ssh/authorized_keys'
 check "... Baton can move it" lab_baton failover redis-server --wait
 check "... server02 serves alone" serves server02 server01
-check "the same service again" refuses 1 "guards redis-server.service" again "${flags[@]}" --unit redis-server --take-over --yes
+check "a second group for the same service is refused" refuses 1 "already manages redis-server.service" again "${flags[@]}" --unit redis-server --take-over --yes
 
 on_both let_root_in yes
 second_group() {
@@ -124,7 +124,7 @@ start_afresh
 as_root=("Which servers" "$one $two" "[root]" "" "$key1" y "password:" "$password"
     "$key2" y "password:" "$password" "[share]" "" "[redis-server.service]" "" "[6379]" "")
 state >"$LAB_DIR/before"
-check "no to a host key" talk 1 "${as_root[@]:0:5}" ""
+check "rejecting a host key aborts" talk 1 "${as_root[@]:0:5}" ""
 check "Ctrl-C" talk 130 "${as_root[@]}" "floating address" $'\003'
 check "... both leave nothing" wait_for 60 is_as_before
 check "as root" talk 0 "${as_root[@]}" "floating address" "$two" "own address" "$LAB_FLOATING" "[none]" "" \
@@ -138,7 +138,7 @@ as_alice=("Which servers" "$one,$two" "[root]" alice "$key1" y "password:" "$pas
     "sudo on $two: " "$password" "[share]" "" "[redis-server.service]" "" "[6379]" "" "[$LAB_FLOATING/24]" "" "[none]" ""
     "[redis-server]" "" "take it over")
 state >"$LAB_DIR/before"
-check "no to taking over" talk 1 "${as_alice[@]}" n
+check "declining the takeover aborts" talk 1 "${as_alice[@]}" n
 check "... leaves nothing" wait_for 60 is_as_before
 check "as a user with sudo" talk 0 "${as_alice[@]}" y "Go ahead" y
 check "... the service stays on server02" serves server02 server01

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The Debian packages on a fresh Debian. server01 runs batond for itself and server02. The packages are installed,
-# started, restarted and upgraded while the service runs, then removed and purged; the service must not notice.
+# Tests the Debian packages on a fresh Debian. server01 runs batond for itself and server02. The packages are installed,
+# started, restarted and upgraded while the service runs, then removed and purged; the service must not be interrupted.
 # shellcheck disable=SC2016  # scripts for the servers' shells
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces
@@ -11,7 +11,7 @@ lab_enter systemd "$@"
 lab_load manual
 # shellcheck disable=SC2034  # for the lab
 LAB_IMAGE=$LAB_BUILD/lab/debian LAB_AT=server01 LAB_GROUP=served
-# The addresses of baton-peers(7), from which etcd computes the identifiers that the page shows.
+# Use the addresses of baton-peers(7), because etcd derives the member IDs that the page shows from them.
 LAB_NET=10.9.0 LAB_FLOATING=10.9.0.100
 lab_address() { case $1 in server0?) echo "10.9.0.${1#server0}" ;; client) echo 10.9.0.50 ;; *) echo 10.9.0.9 ;; esac; }
 lab_up records
@@ -42,11 +42,11 @@ END
 }
 configure_controller() { use_group served && configure "" "<local/>" '<ssh user="root"/>' ""; }
 
-# Changes with any move, restart or gap of the service.
+# Prints a value that changes with any move, restart or outage of the service.
 fingerprint() { echo "$(property records InvocationID) epoch $(lab_status .epoch) $(grep -c " down$" "$LAB_DIR/evidence/presence")"; }
 did_not_notice() { wait_for 90 lab_is_active server01 && diff <(echo "$before") <(fingerprint); }
 
-# The same packages with a higher version.
+# Rebuilds the packages with a higher version.
 make_upgrade() {
     local deb tree=$LAB_DIR/deb
     mkdir "$(lab_disk server01)/next"
@@ -60,13 +60,13 @@ make_upgrade() {
 # ---- Installed, not configured -----------------------------------------------------------------
 
 cp -R "$LAB_BUILD/lab/packages" "$(lab_disk server01)/"
-require "apt installs them" install_from /packages
-check "it says what to do next" output_has "service batond start"
+require "apt installs the packages" install_from /packages
+check "the installation prints the next steps" output_has "service batond start"
 check "without a configuration nothing runs and nothing has failed" \
     on sh -c '! systemctl is-active batond && ! systemctl is-failed batond'
 check "the manual and the policies are there" \
     on ls /usr/share/man/man8/batond.8.gz /usr/share/baton/policies/default.lua /usr/share/baton/lua/types/baton.d.lua
-check "the score of the units is good" \
+check "the units have a good systemd-analyze security score" \
     on systemd-analyze security --no-pager --threshold=23 batond.service baton-guardian.service baton-runner.service
 
 # ---- Running -----------------------------------------------------------------------------------
@@ -81,9 +81,9 @@ on sh -c 'echo records.service >>/etc/baton/units; systemctl daemon-reload'
 check "root checks the configuration" on batond --config /etc/baton/baton.xml --check
 is_reached() { lab_baton preflight served --json | jq -e '.groups[0].checks[] | select(.name == "reached" and .node == "server02").outcome == "ok"'; }
 check "root's preflight logs in with the daemon's key" is_reached
-require "it starts" on systemctl start batond
+require "batond starts" on systemctl start batond
 require "server01 serves" wait_for 90 lab_all_well server01
-check "it runs as baton, with two capabilities" on sh -c '
+check "batond runs as baton, with two capabilities" on sh -c '
     [ "$(stat -c %U /proc/$1)" = baton ] && grep "^CapEff:.0*3000$" /proc/$1/status && grep "^CapBnd:.0*3000$" /proc/$1/status' \
     sh "$(property batond MainPID)"
 
@@ -96,8 +96,8 @@ check '... which "baton hooks" names' on sh -c 'baton resume served && baton hoo
 on sh -c 'useradd -G baton reader && useradd stranger'
 check "a member of the group reads the status" as reader baton status
 check "... and can't act" not as reader baton pause served
-check "a stranger can't read it" not as stranger baton status
-check "it moves the service by ssh" lab_baton failover served --to server02 --wait
+check "a user outside the group can't read the status" not as stranger baton status
+check "batond moves the service by ssh" lab_baton failover served --to server02 --wait
 check "server02 serves" wait_for 90 lab_all_well server02
 check "... and back" lab_baton failback served --wait
 check "server01 serves" wait_for 90 lab_all_well server01
@@ -107,11 +107,11 @@ check "server01 serves" wait_for 90 lab_all_well server01
 before=$(fingerprint)
 check "systemctl reload" on systemctl reload batond
 check "a restart" on systemctl restart batond
-check "... the service did not notice" did_not_notice
-require "packages of a higher version" make_upgrade
+check "... the service was not interrupted" did_not_notice
+require "packages with a higher version are built" make_upgrade
 process=$(property batond MainPID)
-check "apt upgrades them" install_from /next
-check "... the service did not notice" did_not_notice
+check "apt upgrades the packages" install_from /next
+check "... the service was not interrupted" did_not_notice
 check "... another batond runs" test "$(property batond MainPID)" != "$process"
 
 # ---- baton-peers(7), with Baton on server01 only ------------------------------------------------
@@ -127,7 +127,7 @@ set_up_etcd() { # SERVER
 key_is_unreadable() { on batond --config /etc/baton/baton.xml --check 2>&1 | grep 'key /etc/baton/node.key: Permission denied'; }
 members_are_as_shown() { diff <(manual_type server01 $page members 2>/dev/null) <(manual_example $page file members); }
 
-# Another group, because a new store would be taken for an old copy.
+# Use another group name, because the empty etcd would look like an outdated restore for the old group.
 on sh -c "systemctl stop batond records; ip address flush to $LAB_FLOATING"
 use_group mail && configure "<peers>$(manual_example $page config peers | sed -n '/<etcd/,/<\/etcd/p')"'
     <lease ttl="30s" renew="2s" stop="10s" guardian="10s" margin="1s"/></peers>' "" ""
@@ -137,14 +137,14 @@ check "--check finds that the daemon can't read its key yet" key_is_unreadable
 require "the units" manual_type server01 $page units 'apt() { :; }'
 check "... now it can" not key_is_unreadable
 check "the members of etcd are as the page shows them" wait_for 60 members_are_as_shown
-require "it starts" manual_type server01 $page start
-require "an operator starts the service, because server02 has no Baton" wait_for 90 on baton failover mail
+require "batond starts in peer mode" manual_type server01 $page start
+require "an operator starts the service, because server02 has no batond" wait_for 90 on baton failover mail
 require "server01 serves by its lease" wait_for 90 lab_is_active server01
 check "the guardian has a unit of its own" on systemctl is-active baton-guardian
 before=$(fingerprint) process=$(property baton-guardian MainPID)
 check "a restart" on systemctl restart batond
-check "... the service did not notice" did_not_notice
-check "... nor the guardian" test "$(property baton-guardian MainPID)" = "$process"
+check "... the service was not interrupted" did_not_notice
+check "... the guardian was not restarted" test "$(property baton-guardian MainPID)" = "$process"
 on systemctl stop batond
 is_stopped() { ! on systemctl is-active records && ! lab_has_address server01; }
 check "the guardian stops the service when batond is gone for good" wait_for 90 is_stopped
@@ -154,10 +154,10 @@ require "server01 serves under one controller again" wait_for 90 lab_is_active s
 # ---- Removed, purged ---------------------------------------------------------------------------
 
 before=$(property records InvocationID)
-check "apt removes them" on apt-get remove -y batond baton baton-doc
+check "apt removes the packages" on apt-get remove -y batond baton baton-doc
 check "nothing of Baton runs" on find /proc -maxdepth 1 \( -user baton -o -user baton-hooks \) -exec false {} +
 check "configuration and state are left" on test -s /etc/baton/baton.xml -a -s /var/lib/baton/journal.db
-check "apt purges them" on apt-get purge -y batond baton baton-doc
+check "apt purges the packages" on apt-get purge -y batond baton baton-doc
 check "nothing is left, no file and no user" on sh -c '
     ! getent passwd baton && ! getent group baton && ! getent passwd baton-hooks && ! getent group baton-hooks &&
     ! ls -d /etc/baton /var/lib/baton /var/lib/baton-hooks /run/baton /usr/share/baton /usr/share/doc/baton* 2>/dev/null | grep .'

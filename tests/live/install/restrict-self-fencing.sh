@@ -1,5 +1,5 @@
 #!/bin/bash
-# Self-fencing works with the forced command of `baton restrict`, whose list is written before any watcher has run.
+# Self-fencing works with the forced command of `baton restrict`, whose allowlist is written before any watcher has run.
 # shellcheck source=tests/live/fencing/common
 . "$(dirname "$0")/../fencing/common"
 lab_enter kernel "$@"
@@ -7,7 +7,7 @@ lab_up records
 lab_serve_on server01 && lab_configure "${LAB_QUICK[@]}" fence=self || lab_broken "can't start the service"
 only=/usr/local/sbin/baton-only
 
-# The file goes through the guest's /lab: so much input can stall its console.
+# Copy the file through the guest's /lab, because this much stdin can stall the guest's console.
 restrict() {
     cp "$LAB_DIR/only" "$LAB_DIR/$1/guest/" && lab_on "$1" install /lab/only $only </dev/null &&
         lab_on "$1" sh -c "sed -i '/^admin/s|ALL\$|$only|' /etc/sudoers.d/admin &&
@@ -16,8 +16,8 @@ restrict() {
 refused_nothing() { ! lab_on "$1" journalctl -q -t baton-node </dev/null | grep .; }
 
 require "the forced command is written" lab_baton restrict "$LAB_DIR/only" --config "$LAB_DIR/controller/baton.xml"
-require "it is installed" lab_each restrict
-check "the key opens nothing else" not lab_ssh server01 id </dev/null
+require "the forced command is installed" lab_each restrict
+check "the key allows no other command" not lab_ssh server01 id </dev/null
 require "batond starts" lab_start_batond
 require "server01 is protected" wait_for $LAB_READY_SECONDS is_protected server01
 check "a planned move" lab_baton failover --wait

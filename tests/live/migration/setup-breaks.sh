@@ -1,7 +1,7 @@
 #!/bin/bash
-# What goes wrong in `baton init` and `baton migrate` on two real servers: a share that vanishes or fills
-# up while a copy runs, Baton killed or told to stop, files that are no XML, targets that can't be
-# written. Each time: a clear error, the original untouched, and the next run goes on.
+# Tests failures during `baton init` and `baton migrate` on two real servers: a share that vanishes or fills up during a
+# copy, baton killed or interrupted, invalid XML files, and read-only targets. Each failure must give a clear error and
+# leave the originals unchanged, and the next run must resume.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -20,7 +20,7 @@ check "a copy is under way" wait_for 120 copy_waits
 check "Baton is killed: the copy ends with it" wait_for 20 not copy_waits
 release_copies
 check "nothing of the servers was changed" servers_unchanged
-check "the next run goes on, to the downtime" exits 1 migrate --yes
+check "the next run resumes up to the downtime prompt" exits 1 migrate --yes
 check "the data are there" same_mail
 check "nothing half-copied is left" test -z "$(find "$share" -name '.*.??????' ! -name '.baton-*')"
 
@@ -28,11 +28,11 @@ reset_servers
 hold_copies
 in_background migrate --yes
 check "another copy is under way" wait_for 120 copy_waits
-check "a second Baton is refused" exits 1 migrate --yes
+check "a concurrent baton migrate is refused" exits 1 migrate --yes
 check "and says why" printed "another baton init or migrate runs"
 kill -INT $background
-check "told to stop, it stops" background_exits 1
-check "and says how to go on" printed "To go on: baton migrate mail"
+check "SIGINT stops the migration" background_exits 1
+check "and says how to go on" printed "To continue: baton migrate mail"
 check "the copy has ended" wait_for 20 not copy_waits
 release_copies
 
@@ -43,19 +43,19 @@ check "a third copy is under way" wait_for 120 copy_waits
 lab_on server01 umount -l $LAB_SHARE
 release_copies
 check "the share vanishes: it fails" background_exits 1
-check "and says what" printed "copy $MAIL to $LAB_SHARE: "
+check "the error names the failed copy" printed "copy $MAIL to $LAB_SHARE: "
 check "nothing of the servers was changed" servers_unchanged
 check "again without the share: nothing is copied below the mount" exits 1 migrate --yes
-check "and says what to look at" printed "is not the share that it was"
-check "there is nothing" lab_on server01 test ! -e $LAB_SHARE/Domains
+check "the error says that the share has changed" printed "is no longer the same share"
+check "the bare mount point stays empty" lab_on server01 test ! -e $LAB_SHARE/Domains
 mount_share server01
-check "it is back: the next run goes on" exits 1 migrate --yes
-check "to the downtime" printed "the downtime begins"
+check "with the share mounted again, the next run resumes" exits 1 migrate --yes
+check "the run reaches the downtime prompt" printed "the downtime begins"
 
 reset_servers
 lab_on server01 sh -c "umount $LAB_SHARE && mount -t tmpfs -o size=1m full $LAB_SHARE"
 lab_on server02 umount $LAB_SHARE
-check "the two have not the same share" exits 1 migrate --yes
+check "servers with different shares are refused" exits 1 migrate --yes
 check "and it says so" printed "server02 does not see what server01 wrote"
 reset_servers
 mount -o remount,size=1m "$share"
@@ -68,8 +68,8 @@ rm -rf "$LAB_DIR/controller/state"
 head -c 1G /dev/zero >"$share/.baton-filler" 2>/dev/null
 check "a share that is full from the beginning: it fails" exits 1 migrate --yes
 rm "$share/.baton-filler"
-check "there is room: the next run goes on" exits 1 migrate --yes
-check "to the downtime" printed "the downtime begins"
+check "with free space, the next run resumes" exits 1 migrate --yes
+check "the run reaches the downtime prompt" printed "the downtime begins"
 mount -o remount,size=50% "$share"
 
 # ---- A disk or a share that is not mounted ---------------------------------------------------------------
@@ -77,47 +77,47 @@ mount -o remount,size=50% "$share"
 reset_servers
 lab_on server01 mount -t tmpfs none $MAIL
 check "the disk of the mail is not there at the first copy: it fails" exits 1 migrate --yes
-check "and says what to look at" printed "$MAIL is empty. Is its disk mounted?"
+check "the error asks whether the disk is mounted" printed "$MAIL is empty. Is its disk mounted?"
 lab_on server01 umount $MAIL
-check "it is back: the next run goes on" exits 1 migrate --yes
-check "to the downtime" printed "the downtime begins"
+check "with the disk mounted again, the next run resumes" exits 1 migrate --yes
+check "the run reaches the downtime prompt" printed "the downtime begins"
 for _ in 1 2 3; do exits 1 migrate --yes >/dev/null; done
 check "server01 serves from the share" serves server01
 echo new >"$share/Domains/new"
 lab_on server01 umount -l $LAB_SHARE
-check "taken back without the share: it is not left behind" exits 1 migrate --undo --yes
-check "and says what to look at" printed "is not the share that it was"
+check "an undo without the share fails" exits 1 migrate --undo --yes
+check "the error says that the share has changed" printed "is no longer the same share"
 mount_share server01
-check "it is back: the way back goes on" exits 0 migrate --undo --yes
-check "with what came meanwhile" test -e "$mail/Domains/new"
+check "with the share mounted again, the undo resumes" exits 0 migrate --undo --yes
+check "the undo copies new mail back" test -e "$mail/Domains/new"
 check "server01 serves again" serves server01
 
-# ---- Another person on another machine --------------------------------------------------------------------
+# ---- Another migration from another controller --------------------------------------------------------
 
 reset_servers
 exits 1 migrate --yes >/dev/null
 echo "other since 1999" >"$share/.baton-share"
 rm -rf "$LAB_DIR/controller/state"
-check "somebody else brings data to the share: refused" exits 1 migrate --yes
+check "a share that another migration uses is refused" exits 1 migrate --yes
 check "and says so" printed "If that has ended, remove .baton-share there"
-check "taken back" exits 0 migrate --undo --yes
-check "their mark stays" grep -q other "$share/.baton-share"
+check "the undo succeeds" exits 0 migrate --undo --yes
+check "the other migration's marker file stays" grep -q other "$share/.baton-share"
 
-# ---- Mail data that are where they shall be -----------------------------------------------------------
+# ---- Mail data that are already on the share ----------------------------------------------------------
 
 reset_servers
 lab_configure mail_folder=/srv
-check "mail data around the share: not planned" exits 1 migrate --dry-run
-check "mail data around the share: refused" exits 1 migrate --yes
+check "a mail folder that contains the share: the dry run fails" exits 1 migrate --dry-run
+check "a mail folder that contains the share: refused" exits 1 migrate --yes
 check "and says so" printed "overlap: correct one"
 reset_servers
 lab_configure "mail_folder=$LAB_SHARE/" "old_paths=$MAIL, /oldstore/old mail"
-cp -a "$mail/Spool" "$share/" # only one folder is missing, and so the first
+cp -a "$mail/Spool" "$share/" # leave only Domains missing, so that the error names it
 check "mail data that should be on the share and are not: refused" exits 1 migrate --yes
-check "and named" printed "$MAIL/Domains"
+check "the error names the missing folder" printed "$MAIL/Domains"
 lab_on server01 cp -a "$MAIL/." $LAB_SHARE/
 check "mail data that are on the share: not copied" exits 1 migrate --yes
-check "and says so" printed "already ok   9/29 mail data to the share, while mail goes on, server01: the mail data are on the share"
+check "and says so" printed "already ok   9/29 copy the mail to the share while the service runs, server01: the mail data are on the share"
 
 # ---- A share that was not empty ----------------------------------------------------------------------
 
@@ -126,25 +126,25 @@ echo theirs >"$share/theirs"
 exits 1 migrate --yes >/dev/null
 lab_on server01 rm "$MAIL/Spool/1.eml"
 check "a share that was not empty: migrated too" exits 1 migrate --yes
-check "what others have there stays" test -e "$share/theirs"
-check "and what it may mean is said" printed "check the Spool folder"
+check "unrelated files on the share stay" test -e "$share/theirs"
+check "the output warns about the Spool folder" printed "check the Spool folder"
 
-# ---- Files that are not what they should be -------------------------------------------------------
+# ---- Invalid files --------------------------------------------------------------------------------
 
-init_refuses() { # WHAT TEXT: what failoverConfig.xml has is on standard input
+init_refuses() { # TITLE TEXT: stdin is the content of failoverConfig.xml
     local what=$1 text=$2 file=$etc/failoverConfig.xml
     cat >"$LAB_DIR/was"
     reset_servers
     cp "$LAB_DIR/was" "$file"
     check "failoverConfig.xml $what: refused" exits 1 init --yes
     check "… and says why: $text" printed "$text"
-    check "… and is as it was" cmp "$file" "$LAB_DIR/was"
-    check "… and has no backup, for nothing was done" test ! -e "$file.before-baton"
+    check "… and is unchanged" cmp "$file" "$LAB_DIR/was"
+    check "… and has no backup, because nothing was done" test ! -e "$file.before-baton"
 }
-init_refuses "with entities that explode" "DOCTYPE" <<'END'
+init_refuses "with an entity expansion bomb" "DOCTYPE" <<'END'
 <!DOCTYPE a [<!ENTITY a "aaaaaaaaaa"><!ENTITY b "&a;&a;&a;&a;&a;&a;&a;&a;">]><a>&b;<IsEnabled>False</IsEnabled></a>
 END
-init_refuses "with an entity from outside" "DOCTYPE" <<'END'
+init_refuses "with an external entity" "DOCTYPE" <<'END'
 <!DOCTYPE a SYSTEM "file:///etc/passwd"><a><IsEnabled>False</IsEnabled></a>
 END
 init_refuses "with a setting twice" "IsEnabled" <<'END'
@@ -154,7 +154,7 @@ END
 init_refuses "half written" "failoverConfig.xml" <<'END'
 <a><IsEnabled>Fal
 END
-init_refuses "in another encoding than it says" "failoverConfig.xml" < <(printf '<?xml version="1.0" encoding="utf-8"?><a>\xe4<IsEnabled>False</IsEnabled></a>')
+init_refuses "that violates its declared encoding" "failoverConfig.xml" < <(printf '<?xml version="1.0" encoding="utf-8"?><a>\xe4<IsEnabled>False</IsEnabled></a>')
 
 reset_servers
 lab_on server01 mount --bind -o ro $SERVICE $SERVICE
@@ -172,7 +172,7 @@ check "server01 serves" serves server01
 # ---- Two million files ------------------------------------------------------------------------------
 
 if [ -n "${BATON_TEST_LONG:-}" ]; then
-    # They do not fit into memory, where the servers' disks and this share are.
+    # The files don't fit in memory, so move the servers' disks and the share from tmpfs to disk.
     stop_servers && lab_each lab_power_off && umount "$share" && give_to_mail "$share" && mkdir "$LAB_DIR/large" &&
         mount --bind "$LAB_DIR/large" "${own%/own}" && lab_boot "${LAB_SERVERS[@]}" || lab_broken "no disks"
     reset_servers
@@ -182,7 +182,7 @@ if [ -n "${BATON_TEST_LONG:-}" ]; then
     done
     LAB_BATON_SECONDS=3600
     check "two million files" exits 1 migrate --yes
-    check "to the downtime" printed "the downtime begins"
+    check "the run reaches the downtime prompt" printed "the downtime begins"
     check "all are there" test "$(find "$share/Domains" | wc -l)" -eq "$(find "$mail/Domains" | wc -l)"
 fi
 guard_result server01

@@ -1,24 +1,24 @@
 #!/bin/bash
-# `baton migrate` while mail comes all the time, interrupted at any step in any way,
-# and then brought to its end, or taken back. Whatever happens, every accepted mail is there afterwards, once,
-# with its last content, and its owner can read it.
+# Runs `baton migrate` under continuous mail traffic, interrupts it at random steps with random faults, and then
+# completes or undoes it. Afterwards every accepted mail must exist exactly once, with its latest content, readable by
+# its owner.
 #
 #   setup-chance.sh BUILD_DIRECTORY
 #
-# Chance decides by a seed that is printed. BATON_SEED=N begins with that one, BATON_ROUNDS=N is how many there
-# are; else as many as fit in a minute, and 1000 with BATON_TEST_LONG.
+# The random seed is printed. BATON_SEED=N sets the first seed and BATON_ROUNDS=N the number of rounds; the default is
+# as many rounds as fit in a minute, or 1000 with BATON_TEST_LONG.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
 # shellcheck source=tests/lab/setup
 . "$LAB_HERE/setup"
 SERVICE_SETTINGS+=(smtp_port=0 imap_port=0 restarts=0)
-patience=90 # seconds for one run of baton
-tries=15    # runs until all is done; a person is asked for something in five of them
+patience=90 # timeout of one run of baton, in seconds
+tries=15    # maximum runs per migration; five of them stop for a manual step
 
 # ---- Servers ----------------------------------------------------------------------------------------
 
-# The mail has a disk of its own: below its mount is an empty folder of root's.
+# The mail is on a separate mount, over an empty directory that belongs to root.
 mount_disk() { lab_on "$1" mount --bind /srv/own/disk "$MAIL"; }
 
 fill_disk() { # SERVER MAILS
@@ -33,13 +33,13 @@ fill_disk() { # SERVER MAILS
 }
 prepare_round() { fill_disk server01 300 && fill_disk server02 0 && write_configurations; }
 
-# What the users of both servers did; smartermail-server describes the lines.
+# Prints the simulated users' actions on both servers. See smartermail-server for the format.
 diary() { sort -sn {"$(lab_disk server01)","$(lab_disk server02)"}/opt/diary | cut -d ' ' -f 2-; }
 
-# ---- Two people with Baton ----------------------------------------------------------------------------
+# ---- Two operators on two controllers -----------------------------------------------------------------
 
-# Baton on controller 1 or 2: another machine, with a state of its own. Its number is in the file pidN, and how it
-# ends is the last line.
+# Runs baton migrate on controller 1 or 2, each with its own host name and state. Writes the PID to the file pidN, and
+# prints the exit status as the last line.
 run_baton() { # CONTROLLER ARG…
     local dir=$LAB_DIR/controller
     # shellcheck disable=SC2016  # the inner shell's
@@ -52,7 +52,7 @@ run_baton() { # CONTROLLER ARG…
         sh "$1" "$dir" "$LAB_BUILD/tools/baton/baton" migrate $LAB_GROUP --yes --config "$dir/baton$1.xml" "${@:2}" 2>&1
 }
 
-# The same at a terminal, where somebody says y to everything.
+# Like run_baton, but on a terminal, answering y at every prompt.
 run_baton_at_terminal() {
     rm -f "$LAB_DIR/answers" && mkfifo "$LAB_DIR/answers"
     exec 6<>"$LAB_DIR/answers"
@@ -70,12 +70,12 @@ write_configurations() {
     done
 }
 
-# ---- What happens to it -----------------------------------------------------------------------------------
+# ---- Fault injection ----------------------------------------------------------------------------------
 
 WAYS=(kill int hup disk full share link by-hand second)
 
-strike() { # WAY
-    story+=" $1"
+strike() { # FAULT
+    scenario+=" $1"
     case $1 in
     kill) kill -KILL "$(cat "$LAB_DIR/controller/pid1")" ;;
     int) kill -INT "$(cat "$LAB_DIR/controller/pid1")" ;;
@@ -88,7 +88,7 @@ strike() { # WAY
     link) ip link set controller down ;;
     by-hand) runs server02 || lab_by_hand server01 systemctl start smartermail ;;
     second)
-        [ -z "$second" ] || return 0 # one person at a time on that machine
+        [ -z "$second" ] || return 0 # only one run at a time on controller 2
         (run_baton 2) </dev/null >>"$LAB_DIR/said2" &
         second=$!
         ;;
@@ -96,7 +96,7 @@ strike() { # WAY
     open+=("$1") struck+=" $1"
 }
 
-# What was broken is whole again.
+# Removes all injected faults.
 heal() {
     local way
     for way in ${open[@]+"${open[@]}"}; do
@@ -110,7 +110,7 @@ heal() {
     open=()
 }
 
-# The second person sees that somebody else is at it, and takes back what they began.
+# The second operator sees that another migration is running, and undoes their own.
 second_gives_up() {
     local n
     [ -n "$second" ] || return 0
@@ -119,24 +119,24 @@ second_gives_up() {
     for ((n = 0; n < tries; n++)); do
         (run_baton 2 --undo) </dev/null >>"$LAB_DIR/said2"
         [ "$(tail -n 1 "$LAB_DIR/said2")" != "ended with 0" ] || return
-        tail -n 2 "$LAB_DIR/said2" | grep -q "^baton: nothing is taken back" && return
+        tail -n 2 "$LAB_DIR/said2" | grep -q "^baton: nothing is undone" && return
     done
-    fail "the second person can't take back what they began"
+    fail "the second operator can't undo their migration"
 }
 
-# ---- One run, until all is done ------------------------------------------------------------------------------
+# ---- Running a migration to its end -------------------------------------------------------------------
 
-# What is to happen when step `at` has ended, `after` ms later; it is healed after `hold` tenths of a second, or
-# where that is 0 when Baton has ended.
+# Chooses random faults. Each is injected `after` ms after step `at` has ended, and removed after `hold` tenths of a
+# second, or when baton exits if `hold` is 0.
 draw_strikes() {
     local i
     way=() at=() after=() hold=()
     for ((i = RANDOM % 3; i >= 0; i--)); do
-        way+=("${WAYS[RANDOM % ${#WAYS[@]}]}") at+=($((RANDOM % 23))) after+=($((RANDOM % 4 * (RANDOM % 150))))
+        way+=("${WAYS[RANDOM % ${#WAYS[@]}]}") at+=($((RANDOM % 26))) after+=($((RANDOM % 4 * (RANDOM % 150))))
         hold+=($((RANDOM % 2 * (RANDOM % 40))))
         case ${way[-1]} in
-        link) hold[-1]=$((5 + RANDOM % 35)) ;; # who is asked at a terminal meanwhile is asked until it is mended
-        by-hand) at[-1]=$((at[-1] % 15)) ;;    # not in the moment in which Baton starts the other server
+        link) hold[-1]=$((5 + RANDOM % 35)) ;; # must end: a prompt is repeated until the link is back
+        by-hand) at[-1]=$((at[-1] % 16)) ;;    # not while Baton starts the other server
         esac
     done
 }
@@ -147,7 +147,7 @@ strike_if_due() { # STEP
         if { [ "$verb" = migrate ] && [ "$1" -ge "${at[i]}" ]; } || { [ "$verb" = undo ] && [ "$1" -le "${at[i]}" ]; }; then
             sleep "$(printf '0.%03d' "${after[i]}")"
             strike "${way[i]}"
-            story+="@$1+${after[i]}"
+            scenario+="@$1+${after[i]}"
             if [ "${hold[i]}" -gt 0 ]; then
                 sleep "$((hold[i] / 10)).$((hold[i] % 10))"
                 heal
@@ -158,7 +158,7 @@ strike_if_due() { # STEP
     done
 }
 
-run_once() { # ARG…: its end is in `code`
+run_once() { # ARGUMENT…: sets `code` to the exit status
     local line part='' step=0 until=$((SECONDS + patience))
     echo "-- $verb" >>"$LAB_DIR/said"
     [ "$verb" = migrate ] || step=99
@@ -171,7 +171,7 @@ run_once() { # ARG…: its end is in `code`
     fi
     begun=$! code='' struck=''
     disown "$begun" # or the shell would report it as killed
-    exec 4<"$LAB_DIR/out" # a file: bash may crash where a signal ends it while it waits for a line
+    exec 4<"$LAB_DIR/out" # a file, not a pipe: bash may crash if a signal arrives during a blocking read
     wait_for 20 test -s "$LAB_DIR/controller/pid1"
     while [ -z "$code" ]; do
         strike_if_due $step
@@ -194,52 +194,52 @@ run_once() { # ARG…: its end is in `code`
     kill -KILL "$begun" 2>/dev/null # script(1) waits for more answers
     wait_for $patience not kill -0 "$(cat "$LAB_DIR/controller/pid1")" || fail "baton does not end"
     if [ "$verb" = migrate ] && [[ $struck =~ ^(\ int|\ hup)+$ ]]; then
-        runs server01 || runs server02 || fail "told to stop, it leaves nobody who serves"
+        runs server01 || runs server02 || fail "no server runs the service after an interruption"
     fi
     heal
     second_gives_up
 }
 
-# `verb` until nothing is left to do; with `broken` only until something has happened to it.
+# Repeats `verb` until it completes; with `broken`, only until all chosen faults have been injected.
 play() { # VERB [broken]
     local n args=()
     verb=$1
-    story+=" | $verb:"
+    scenario+=" | $verb:"
     [ "$verb" = migrate ] || args=(--undo)
     for ((n = 0; n < tries; n++)); do
         run_once ${args[@]+"${args[@]}"}
         if [ $code -eq 0 ]; then
             return
         elif [ "${2-}" = broken ] && [ ${#way[@]} -eq 0 ]; then
-            story+=" …"
+            scenario+=" …"
             return
         fi
-        do_as_told
+        perform_manual_step
     done
     fail "$verb does not come to an end"
 }
 
-# Where only a person can go on.
-do_as_told() {
+# Performs the manual step that baton's last output asks for.
+perform_manual_step() {
     local said
     said=$(tail -n 5 "$LAB_DIR/said")
     case $said in
     *"Is all of it there? If so, run this and try again: rm "*)
-        story+=" (told to remove .baton-count)"
+        scenario+=" (told to remove .baton-count)"
         rm -f {"$share","$own/disk"}/.baton-count
         ;;
-    *"If it is, run with --undo and start again"*)
-        story+=" (told to begin anew)"
+    *"If it is mounted, run with --undo and start again"*)
+        scenario+=" (told to begin anew)"
         run_once --undo
         ;;
     esac
 }
 
-# ---- What came of it -----------------------------------------------------------------------------------------
+# ---- Checking the result ------------------------------------------------------------------------------
 
 fail() {
     check "$*" false
-    printf '%s\nagain: BATON_SEED=%d BATON_ROUNDS=1 %s %s\n' "$story" "$seed" "$0" "$LAB_BUILD"
+    printf '%s\nagain: BATON_SEED=%d BATON_ROUNDS=1 %s %s\n' "$scenario" "$seed" "$0" "$LAB_BUILD"
     printf -- '---- What Baton said\n'
     tail -n 150 "$LAB_DIR/said"
     [ ! -s "$LAB_DIR/said2" ] || { printf -- '---- … and to the second person\n' && tail -n 50 "$LAB_DIR/said2"; }
@@ -249,7 +249,7 @@ fail() {
     exit 1
 }
 
-# ID and state of all mail that was accepted and not deleted.
+# Prints the ID and state of every mail that was accepted and not deleted.
 accepted() {
     diary | awk -v share="$LAB_SHARE" '
         $1 == "began" && $3 == share && sharing++ { print "two services in", $3 }
@@ -260,8 +260,8 @@ accepted() {
         END { for (id in state) print id, state[id] }' | sort
 }
 
-# The same of all mail in the folder that the service uses, as its owner sees it. What has not been accepted may
-# be left in Spool.
+# Prints the ID and state of every mail in the service's folder, read as the mail's owner. Unaccepted mail may remain in
+# Spool.
 there() { # HOST FOLDER
     # shellcheck disable=SC2016  # the inner shell's
     lab_on "$1" setpriv --reuid $MAIL_OWNER --regid $MAIL_OWNER --clear-groups sh -c '
@@ -269,7 +269,7 @@ there() { # HOST FOLDER
         cut -d ' ' -f 1,2 | sort
 }
 
-# Sets `host` to the server that serves.
+# Checks that one server serves and has exactly the accepted mail. Sets `host` to that server.
 all_is_well() {
     local root id
     host=server01
@@ -299,8 +299,8 @@ ENDS=("migrate" "undo" "migrate undo" "undo migrate" "undo migrate undo" "migrat
 play_round() {
     local next began=$SECONDS
     RANDOM=$seed
-    story="seed $seed" second='' open=() ends=() at_terminal=$((RANDOM % 4 > 0))
-    [ $at_terminal -eq 1 ] || story+=", no terminal"
+    scenario="seed $seed" second='' open=() ends=() at_terminal=$((RANDOM % 4 > 0))
+    [ $at_terminal -eq 1 ] || scenario+=", no terminal"
     rm -f "$LAB_DIR"/said*
     read -ra ends <<<"${ENDS[RANDOM % ${#ENDS[@]}]}"
     reset_servers prepare_round
@@ -311,7 +311,7 @@ play_round() {
         play "$next"
         all_is_well
     done
-    echo "$story | $(wc -l <"$LAB_DIR/accepted") mails, $((SECONDS - began)) s"
+    echo "$scenario | $(wc -l <"$LAB_DIR/accepted") mails, $((SECONDS - began)) s"
 }
 
 mount -t tmpfs -o size=64m share "$share" || lab_broken "no memory for the share"

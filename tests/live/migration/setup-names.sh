@@ -1,6 +1,6 @@
 #!/bin/bash
-# `baton migrate` where the folders of two real servers have names that no script may trip over, and
-# where a mail file is cut short in the middle of a copy.
+# Tests `baton migrate` on two real servers with folder names that contain shell metacharacters, and with a mail file
+# that is truncated during the copy.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -8,9 +8,9 @@ lab_enter systemd "$@"
 . "$LAB_HERE/setup"
 setup_up
 
-# ---- A copy of a file that is cut short ----------------------------------------------------------
+# ---- A file is truncated during the copy ---------------------------------------------------------
 
-# No tar, so that rsync does all of it; and that as it is, but slow: when it has begun with huge.grp, that is cut.
+# Disable tar so that rsync copies everything. Throttle rsync, and truncate huge.grp once its transfer has begun.
 lab_on server01 ln -s /bin/false /usr/local/bin/tar
 lab_write server01 /usr/local/bin/rsync 755 <<'END_OF_RSYNC'
 #!/bin/sh
@@ -28,10 +28,10 @@ wait $pid
 END_OF_RSYNC
 yes mail | head -c 40000000 >"$mail/Domains/huge.grp"
 echo "$MAIL/Domains/huge.grp" | lab_write server01 /run/hold/cut && lab_on server01 chmod 777 /run/hold
-check "a file is cut short while it is copied: to the downtime" exits 1 migrate --yes
-check "it was cut while it was copied" lab_on server01 test ! -e /run/hold/cut
-check "it says so" printed "mail data to the share, while mail goes on, server01: copied; some files changed meanwhile"
-check "and waits for the downtime" printed "the downtime begins: this is for you to do"
+check "migrate reaches the downtime prompt although a file is truncated during the copy" exits 1 migrate --yes
+check "the file was truncated during the copy" lab_on server01 test ! -e /run/hold/cut
+check "the output reports changed files" printed "copy the mail to the share while the service runs, server01: copied; some files changed meanwhile"
+check "and waits for the downtime" printed "the downtime begins: you must do this manually"
 check "the data are there" same_mail
 
 # ---- Names ------------------------------------------------------------------------------------------
@@ -60,29 +60,29 @@ lab_configure "service_folder=$(xml "$SERVICE")" "mail_folder=$(xml "$MAIL")"
 
 check "odd folders: a dry run" exits 0 migrate --dry-run
 check "odd folders: it changed nothing" nothing_changed
-check "odd folders: to the downtime" exits 1 migrate --yes
+check "odd folders: migrate runs up to the downtime prompt" exits 1 migrate --yes
 check "odd folders: the data are there" same_mail
-check "odd folders: on to the licence" exits 1 migrate --yes
-check "odd folders: it asks for it" printed "activate the Enterprise key"
+check "odd folders: migrate runs up to the licence prompt" exits 1 migrate --yes
+check "odd folders: the output asks for the licence" printed "activate the Enterprise key"
 check "odd folders: server02 serves" serves server02
 check "odd folders: paths are rewritten, others are not" cmp "$share/Service/domainlist.xml" <(odd_domainlist $LAB_SHARE)
 check "odd folders: in JSON" cmp "$share/Service/Settings/domains.json" <(odd_json $LAB_SHARE)
 check "odd folders: both have the same failoverConfig.xml" cmp {"$own","$own2"}/"etc/$odd/failoverConfig.xml"
-check "odd folders: no name was run" test -z "$(find "$LAB_DIR" "$LAB_DIR/disks" -xdev -name '[bxyz]')"
-check "odd folders: taken back" exits 0 migrate --undo --yes
-check "odd folders: with every byte" servers_unchanged 'Spool|Users'
+check "odd folders: no name was executed by a shell" test -z "$(find "$LAB_DIR" "$LAB_DIR/disks" -xdev -name '[bxyz]')"
+check "odd folders: the undo succeeds" exits 0 migrate --undo --yes
+check "odd folders: the servers' files are restored exactly" servers_unchanged 'Spool|Users'
 
-# ---- Paths that are none ------------------------------------------------------------------------------
+# ---- Invalid paths ------------------------------------------------------------------------------------
 
 remember_files
 lab_configure mail_folder=smartermail
-check "a path that is not whole: refused" exits 1 migrate --yes
-check "and says which" printed 'set name="mail_folder": expected an absolute path'
-check "and what" printed 'not "smartermail"'
+check "a relative path is refused" exits 1 migrate --yes
+check "the error names the setting" printed 'set name="mail_folder": expected an absolute path'
+check "the error quotes the value" printed 'not "smartermail"'
 lab_configure "mail_folder=/srv/own/mail&#10;box"
-check "one with a line end in it: refused before anything is done" exits 1 migrate --yes
+check "a path with a newline is refused before anything is done" exits 1 migrate --yes
 lab_configure "old_paths=/oldstore, Inc"
-check "an old path that is a word: refused" exits 1 migrate --yes
+check "a relative old path is refused" exits 1 migrate --yes
 check "and says so" printed 'set name="old_paths": expected an absolute path'
 check "nothing was changed" nothing_changed
 guard_result server01

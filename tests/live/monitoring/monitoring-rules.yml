@@ -1,17 +1,17 @@
-# What the alerts of tools/monitoring say when: promtool test rules.
+# Unit tests of the alert rules in tools/monitoring, for `promtool test rules`.
 rule_files:
   - ../../../tools/monitoring/prometheus-rules.yml
 evaluation_interval: 15s
 
 tests:
-  # A failover of some seconds wakes nobody and is told; an outage that stays does.
+  # A failover of a few seconds raises only an info alert; a lasting outage is critical.
   - interval: 15s
     input_series:
       - series: 'baton_group_active{group="mail",instance="monitor"}'
         values: "1 1 0 1 1 1 1 1 0 0 0 0 0 0"
       - series: 'baton_group_settling{group="mail",instance="monitor"}'
         values: "0x14"
-      - series: 'baton_handovers_total{group="mail",instance="monitor",kind="failover",end="completed"}'
+      - series: 'baton_moves_total{group="mail",instance="monitor",kind="failover",result="completed"}'
         values: "0 0 0 1 1 1 1 1 1 1 1 1 1 1"
     alert_rule_test:
       - eval_time: 45s
@@ -24,18 +24,18 @@ tests:
               summary: "mail: no server is active"
               description: >-
                 The service is down or impaired for 30 s, and a failover has not ended it.
-                Look: baton status mail. What it waits for: baton why mail.
+                See baton status mail. To see what Baton waits for: baton why mail.
       - eval_time: 60s
         alertname: BatonFailedOver
         exp_alerts:
-          - exp_labels: { severity: info, group: mail, instance: monitor, kind: failover, end: completed }
+          - exp_labels: { severity: info, group: mail, instance: monitor, kind: failover, result: completed }
             exp_annotations:
               summary: "mail has failed over"
               description: >-
                 The service runs on another server. Why: baton history mail --since 30m.
-                Look after the server that failed: until it is healthy, there is one standby fewer.
+                Repair the server that failed: until it is healthy, there is one standby fewer.
 
-  # A batond that has just started does not know who serves: no alert.
+  # A batond that has just started does not know the active node yet: no alert.
   - interval: 15s
     input_series:
       - series: 'baton_group_active{group="mail",instance="monitor"}'
@@ -69,7 +69,7 @@ tests:
           - exp_labels: { severity: warning, group: mail, node: server01, resource: postfix, state: stopping }
             exp_annotations:
               summary: "mail: postfix on server01 is in state stopping"
-              description: "It has been for 5 minutes. Its last status is in baton status mail."
+              description: "The resource has been in that state for 5 minutes. Its last status is in baton status mail."
 
   # A blocked group is reported at once, by its name.
   - interval: 15s
@@ -89,14 +89,14 @@ tests:
                 Baton makes no move until somebody decides. baton status mail gives the reason
                 and the commands that end it. The service stays where it is meanwhile.
 
-  # One standby of two is enough; none for ten minutes is not.
+  # One standby is enough; ten minutes without any standby raise an alert.
   - interval: 1m
     input_series:
       - series: 'baton_node_state{group="mail",instance="monitor",node="server01",state="Standby"}'
         values: "0x30"
       - series: 'baton_node_state{group="mail",instance="monitor",node="server02",state="Standby"}'
         values: "1x10 0x20"
-      - series: 'baton_handover_running{group="mail",instance="monitor"}'
+      - series: 'baton_move_running{group="mail",instance="monitor"}'
         values: "0x30"
     alert_rule_test:
       - eval_time: 10m
@@ -108,10 +108,10 @@ tests:
             exp_annotations:
               summary: "mail has no standby"
               description: >-
-                If its server fails now, there is nowhere to go. Why the others are unhealthy:
+                If the active server fails now, no other can take over. Why the others are unhealthy:
                 baton status mail.
 
-  # batond is away.
+  # batond is down.
   - interval: 1m
     input_series:
       - series: 'up{job="baton",instance="monitor:7443"}'
@@ -126,11 +126,11 @@ tests:
             exp_annotations:
               summary: "batond on monitor:7443 does not answer"
               description: >-
-                With a Baton on every node, this server stops serving and another one takes over.
+                In peer mode, this server stops serving and another one takes over.
                 With one controller, the service runs on, but nothing moves it if its server fails.
-                Look: systemctl status batond; journalctl -u batond.
+                See systemctl status batond; journalctl -u batond.
 
-  # No metric of a group is left to tell that nobody watches it.
+  # A controller without etcd exports no group metrics, so only its lease metric can raise the alert.
   - interval: 15s
     input_series:
       - series: 'baton_controller_lease{instance="monitor"}'
@@ -145,22 +145,22 @@ tests:
             exp_annotations:
               summary: "the controller on monitor can't reach etcd, and watches no group"
               description: >-
-                The others watch its groups, unless they are cut off, too: then nothing is moved.
-                Look at etcd: etcdctl endpoint health --cluster; then baton status there.
+                The other controllers watch its groups, unless they are cut off, too: then nothing is moved.
+                Check etcd: etcdctl endpoint health --cluster; then run baton status on that controller.
 
-  # The test's clock begins at 0: this one ends 30 days and a minute later.
+  # The test's clock starts at 0, so this certificate expires after 30 days and a minute.
   - interval: 15s
     input_series:
       - series: 'baton_certificate_expiry_timestamp_seconds{instance="monitor",group="mail"}'
         values: "2592060+0x10"
     alert_rule_test:
       - eval_time: 30s
-        alertname: BatonCertificateEnds
+        alertname: BatonCertificateExpires
       - eval_time: 2m
-        alertname: BatonCertificateEnds
+        alertname: BatonCertificateExpires
         exp_alerts:
           - exp_labels: { severity: warning, instance: monitor, group: mail }
             exp_annotations:
-              summary: "mail: a certificate on monitor ends within 30 days"
+              summary: "mail: a certificate on monitor expires within 30 days"
               description: >-
                 Connections that need it will fail then. baton check mail says which one, and how to renew it.

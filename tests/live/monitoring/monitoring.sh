@@ -1,9 +1,7 @@
 #!/bin/bash
-# What monitoring systems get from a real batond, given to the real ones: promtool reads the metrics,
-# a Prometheus scrapes them and evaluates every expression of the dashboard and of the alerts, Nagios
-# reads its definitions, and `baton check` follows a service through its troubles.
-#
-#   monitoring.sh BUILD_DIRECTORY
+# Feeds a real batond's output to real monitoring systems: promtool checks the metrics, Prometheus scrapes them and
+# evaluates every dashboard and alert expression, Nagios loads its definitions, and `baton check` is verified in several
+# service states.
 set -u
 export LC_ALL=C.UTF-8
 
@@ -16,7 +14,7 @@ root=$(cd "$(dirname "$0")/../../.." && pwd)
 
 passed=0
 failed=0
-verdict() { # NAME FINDINGS
+verdict() { # TITLE FINDINGS: passes if FINDINGS is empty
     if [ -z "$2" ]; then
         passed=$((passed + 1))
     else
@@ -25,7 +23,7 @@ verdict() { # NAME FINDINGS
     fi
 }
 
-# Nothing to say where the command succeeds.
+# Runs a command, and prints its output only if it fails.
 quiet() {
     local said
     said=$("$@" 2>&1) || printf '%s\n' "${said:-it ended with $?}"
@@ -35,7 +33,7 @@ quiet() {
 
 files=$root/tools/monitoring
 verdict "alert rules" "$(quiet promtool check rules "$files/prometheus-rules.yml")"
-verdict "what the alerts say when" "$(quiet promtool test rules "$root/tests/live/monitoring/monitoring-rules.yml")"
+verdict "unit tests of the alert rules" "$(quiet promtool test rules "$root/tests/live/monitoring/monitoring-rules.yml")"
 verdict "scrape configuration" "$(quiet promtool check config --syntax-only "$files/prometheus.yml")"
 verdict "PRTG's files" "$(quiet xmllint --noout "$files"/*.ovl "$files/baton.odt")"
 
@@ -54,7 +52,7 @@ nagios_group=$(id -gn)
 END
 verdict "Nagios' definitions" "$(quiet nagios4 -v "$work/nagios/main.cfg")"
 
-# Nagios itself, quickly, with a host and groups that are as files say, and mails that are kept.
+# Run Nagios with short intervals, stub check commands, and a mail command that appends to a file.
 nagios=
 end_nagios() {
     [ -z "$nagios" ] || { kill "$nagios" && wait "$nagios"; } 2>/dev/null
@@ -82,21 +80,21 @@ nagios_mails() { # SUBJECT
     end_nagios
 }
 nagios_mails "PROBLEM: Baton mail is CRITICAL"
-verdict "... and why" "$(mailed "BATON CRITICAL - mail holds" || cat "$work/nagios/mails")"
+verdict "... with the reason in the body" "$(mailed "BATON CRITICAL - mail holds" || cat "$work/nagios/mails")"
 touch "$work/nagios/down"
-nagios_mails "PROBLEM: baton-monitor is DOWN"
+nagios_mails "PROBLEM: baton-controller is DOWN"
 
-# ---- The verdict ----------------------------------------------------------------------------
+# ---- baton check ----------------------------------------------------------------------------
 
-says() { # EXIT_CODE PATTERN
+check_prints() { # EXIT_CODE PATTERN
     local said rc
-    said=$(ask check)
+    said=$(run_baton check)
     rc=$?
     [ $rc -eq "$1" ] && grep -qE "^BATON $2" <<<"$said" && [ "$(wc -l <<<"$said")" = 1 ]
 }
 
 follows() { # NAME EXIT_CODE PATTERN
-    verdict "check: $1" "$(wait_for 20 says "$2" "$3" || { ask check && echo "ended with $?"; })"
+    verdict "check: $1" "$(wait_for 20 check_prints "$2" "$3" || { run_baton check && echo "ended with $?"; })"
 }
 
 fresh_nodes
@@ -106,13 +104,13 @@ follows "no daemon" 3 "UNKNOWN - can't reach batond at .*To do: "
 start_daemon batond.log
 wait_for 20 owner_is server01 || fail "server01 is not adopted"
 follows "all is well" 0 "OK - files runs on server01. server02 is ready. \| 'active'=1;;1:;0;1 .*'health'=[0-9.]+s"
-ask pause files --reason "disk | work" >/dev/null
+run_baton pause files --reason "disk | work" >/dev/null
 follows "a pause" 1 "WARNING - files runs on server01. Baton is paused.*disk / work.*baton resume files \| 'active'=1"
-ask resume files >/dev/null
+run_baton resume files >/dev/null
 rm "$work/nodes/server01.ok"
 wait_for 20 owner_is server02 || fail "it does not fail over"
 follows "a standby that is not healthy" 1 "WARNING - files runs on server02. .*Repair server01"
-ask check files --format prtg >"$work/prtg.json"
+run_baton check files --format prtg >"$work/prtg.json"
 verdict "PRTG's channels and their lookups" "$(
     jq -e '.prtg | (.text | length > 0) and (.result | length > 5) and
         all(.result[]; (.channel | type) == "string" and (.value | type) == "number")' \
@@ -124,12 +122,12 @@ verdict "PRTG's channels and their lookups" "$(
 
 # ---- The metrics ----------------------------------------------------------------------------
 
-ask metrics >"$work/metrics.txt"
+run_baton metrics >"$work/metrics.txt"
 verdict "promtool check metrics" "$(promtool check metrics <"$work/metrics.txt" 2>&1)"
 
-# node_exporter reads what the manual's commands make, beside its own metrics.
+# node_exporter must accept the text file that the manual's commands write, next to its own metrics.
 mkdir "$work/textfile"
-sed -n '/^\.\\" textfile collector/,/^\.Ed/ { /^\./d; p }' "$root/tools/man/baton-monitoring.7" |
+sed -n '/^<!-- example: guide textfile /,/^```$/ { /^[<`]/d; p }' "$root/tools/manual/how-to/baton-monitoring.7.md" |
     sed "s,/var/lib/prometheus/node-exporter,$work/textfile,; s,/usr/bin/baton,$build/tools/baton/baton," \
         >"$work/collect"
 verdict "the commands for node_exporter" "$(BATON_SOCKET=$work/control.sock quiet sh -eu "$work/collect")"
@@ -141,19 +139,19 @@ export_node() {
     wait_for 20 exported
     kill $exporter
     wait $exporter 2>/dev/null
-    verdict "node_exporter takes them" "$(grep -q '^baton_group_epoch{' "$work/exported" || head -n 5 "$work/exported")"
+    verdict "node_exporter exports Baton's metrics" "$(grep -q '^baton_group_epoch{' "$work/exported" || head -n 5 "$work/exported")"
     verdict "... without complaint" "$(grep -E 'level=error|has help' "$work/node-exporter.log")"
 }
 if command -v prometheus-node-exporter >/dev/null; then
     export_node
 else
     echo "not tried: node_exporter is not here (tools/install-packages all)"
-    verdict "none of its own names" "$(grep -h process_ "$work"/textfile/*.prom)"
+    verdict "the text file has no metric name that node_exporter uses" "$(grep -h process_ "$work"/textfile/*.prom)"
 fi
 
 # Prometheus scrapes the API as the manual says, on loopback.
 mkdir -p "$work/prometheus"
-ask token add prometheus --role observer >"$work/prometheus/token" || fail "no token for Prometheus"
+run_baton token add prometheus --role observer >"$work/prometheus/token" || fail "no token for Prometheus"
 server=127.0.0.1:$((port + 1))
 cat >"$work/prometheus/prometheus.yml" <<END
 global: { scrape_interval: 2s, evaluation_interval: 2s }
@@ -170,8 +168,8 @@ prometheus --config.file="$work/prometheus/prometheus.yml" --storage.tsdb.path="
 prometheus=$!
 trap 'kill $prometheus 2>/dev/null; wait $prometheus 2>/dev/null; clean_up' EXIT
 
-# For each expression on standard input a line: the value of its first series, "" where it has none,
-# or "error: …".
+# Evaluates each PromQL expression on stdin. Prints one line for each: the value of the first series, "" if there is
+# none, or "error: …".
 query_all() {
     sed 's/[\\"]/\\&/g; s,.*,next\nsilent\nget\nurl = "http://'"$server"'/api/v1/query"\ndata-urlencode = "query=&",' |
         sed 1d | curl -K - | jq -r 'if .status != "success" then "error: " + .error
@@ -182,7 +180,7 @@ query() { query_all <<<"$1"; }
 scraped() { [ "$(query 'sum(count_over_time(baton_build_info[1m])) >= bool 3')" = 1 ]; }
 wait_for 60 scraped || fail "Prometheus does not get the metrics"
 
-# Of the dashboard and of the alerts, with something in the place of what Grafana puts in.
+# Prints the dashboard and alert expressions, with Grafana's variables replaced.
 # shellcheck disable=SC2016  # $group is for Grafana
 expressions() {
     {
@@ -197,10 +195,10 @@ verdict "every expression is evaluated" "$(
     paste "$work/values" "$work/expressions" | grep '^error'
 )"
 
-# With the labels that it is asked by. Leases and failed starts have no series here, but are described.
+# Check each queried series with its labels. Lease and start failure metrics have no series here, only a TYPE line.
 grep -oE '\b(baton|process|up)(_[a-z_]+)?(\{[^}]*\})?' "$work/expressions" | sort -u >"$work/asked"
 leases='^baton_(lease|failsafe|peer|guardian|controller|start_failure)'
-verdict "every series that is asked for exists" "$(
+verdict "every queried series exists" "$(
     grep -vE "$leases" "$work/asked" | sed 's/.*/count(&)/' | query_all |
         paste - <(grep -vE "$leases" "$work/asked") | grep -v '^[1-9]'
     grep -oE "${leases}[a-z_]*" "$work/asked" | while read -r name; do
@@ -208,7 +206,7 @@ verdict "every series that is asked for exists" "$(
     done
 )"
 verdict "the failover is counted" "$(
-    [ "$(query 'baton_handover_duration_seconds_count{kind="failover"}')" = 1 ] || echo "  it is not"
+    [ "$(query 'baton_move_duration_seconds_count{kind="failover"}')" = 1 ] || echo "  it is not"
     [ "$(query 'baton_outage_seconds_total > bool 0')" = 1 ] || echo "  it made no outage"
     [ "$(query 'baton_node_state{node="server02",state="Active"}')" = 1 ] || echo "  server02 is not Active"
 )"

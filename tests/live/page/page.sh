@@ -1,8 +1,6 @@
 #!/bin/bash
-# The web page of a real batond in a real browser: seen, live during a move, operated by keyboard,
-# on a telephone, dark and light. Needs no root; the service is a file (files.lua).
-#
-#   page.sh BUILD_DIRECTORY
+# Tests the web page of a real batond in a real browser: display, live updates during a move, keyboard use, phone sizes,
+# and dark and light themes. Needs no root; the service is a file (files.lua).
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -17,10 +15,13 @@ every=0.5
 
 port=$(node -e 'const s = require("net").createServer().listen(0, "127.0.0.1", () => { console.log(s.address().port); s.close(); })')
 fresh_nodes
-# Nobody listens to ssh here: a move would not be ready, which the page says once it is asked.
+# No sshd runs here, so readiness checks would fail. drive.mjs enables them later to test the warning.
 sed -i "s,<group name=\"files\">,&<readiness enabled=\"no\"/>," "$work/baton.xml"
 sed -i "s,<hooks ,<api address=\"127.0.0.1\" port=\"$port\"/>\n  &,; s,</policy>,<set name=\"gate\" value=\"$work/nodes/gate\"/><set name=\"dark\" value=\"true\"/>&," \
     "$work/baton.xml"
+# A second resource makes the start order visible.
+sed -i 's,</policy>,<set name="volume" value="true"/>&,' "$work/baton.xml"
+touch "$work/nodes/server01.volume"
 start_daemon batond.log
 wait_for 20 owner_is server01 || fail "server01 is not adopted"
 BATON_SOCKET=$work/control.sock BATOND=$daemon TMPDIR=$work \
@@ -28,7 +29,7 @@ BATON_SOCKET=$work/control.sock BATOND=$daemon TMPDIR=$work \
     "$build/tools/baton/baton" "$chromium" &
 driver=$!
 trap 'kill $driver 2>/dev/null; wait $driver; clean_up' EXIT
-# It ends batond, to see what the page says then, and asks for it again.
+# drive.mjs stops batond to test a lost connection, and then creates the file "again" to request a restart.
 until gone && [ -e "$work/nodes/again" ]; do
     kill -0 $driver 2>/dev/null || break
     sleep 0.1

@@ -1,11 +1,9 @@
 #!/bin/bash
-# The page of `baton simulate --html` in a real browser: what is drawn is what the run says, in
-# the right places, readable, in light and dark; and the page asks nobody for anything.
+# Tests the page of `baton simulate --html` in a real browser: the drawing matches the run, is correctly placed and
+# readable in light and dark themes, and the page makes no network request.
 #
-# Chromium draws the page as it is; a copy of it, with a script instead of the policy that
-# forbids scripts, measures what was drawn.
-#
-#   simulate-page.sh BUILD_DIRECTORY
+# Chromium first renders the unmodified page. A copy, with a script in place of the Content Security Policy, measures
+# the drawing.
 set -u -o pipefail
 
 build=$(cd "$1" && pwd) || exit 2
@@ -15,7 +13,7 @@ chromium=$(command -v chromium || command -v chromium-browser || command -v goog
     exit 77
 }
 work=$(mktemp -d "${TMPDIR:-/tmp}/baton-page.XXXXXX") || exit 2
-# A browser's helpers may outlive it for a moment; its profile is named in their arguments.
+# Chromium's helper processes may outlive it briefly; find them by the profile path in their arguments.
 clean_up() {
     local pids tries
     for tries in 1 2 3 4 5 6 7 8 9 10; do
@@ -41,8 +39,8 @@ ok() { # NAME COMMAND…
     fi
 }
 
-# Its own requests for updates and the like go nowhere; so would those of a page, but each is in
-# the log. What the machine lacks (a bus, a GPU) is no matter.
+# Runs Chromium with name resolution disabled. The net log still records each request of the page. Errors about a
+# missing D-Bus or GPU are harmless.
 browse() { # URL OPTION…
     local url=$1
     shift
@@ -107,24 +105,24 @@ ok "the first run is a failover and a failback, not a fence that is retried" \
     jq -e '.scenarios[0].outages | length == 2 and all(.to_ms - .from_ms < 30000)' "$work/lunch.json"
 [ $failed -eq 0 ] || cat "$work/err"
 
-# ---- as it is ------------------------------------------------------------------------------
+# ---- the unmodified page -------------------------------------------------------------------
 
 for page in lunch both; do
     browse "file://$work/$page.html" --dump-dom >"$work/$page.dom"
-    ok "$page.html asks for nothing, and the console says nothing" silent
+    ok "$page.html makes no request and logs no console message" silent
     ok "$page.html is read to its end" grep -q '</html>' "$work/$page.dom"
 done
-# That these would be seen:
+# Verify that requests and console messages would be detected.
 sed 's,</body>,<img src="http://192.0.2.1/seen.png"><script>1</script></body>,' "$work/lunch.html" >"$work/spoilt.html"
 browse "file://$work/spoilt.html" --dump-dom >"$work/spoilt.dom"
-ok "its policy forbids an image" eval 'console | grep -q seen.png'
-ok "its policy forbids a script" eval 'console | grep -q "inline script"'
-ok "and nothing is asked for then" eval '! requests | grep -q .'
+ok "the CSP blocks an image" eval 'console | grep -q seen.png'
+ok "the CSP blocks a script" eval 'console | grep -q "inline script"'
+ok "no request is made for the blocked image" eval '! requests | grep -q .'
 sed 's,<meta http-equiv[^>]*>,,' "$work/spoilt.html" >"$work/open.html"
 browse "file://$work/open.html" --dump-dom >"$work/open.dom"
-ok "without it the image would be asked for" eval 'requests | grep -q seen.png'
+ok "without the CSP the image is requested" eval 'requests | grep -q seen.png'
 
-# ---- measured ------------------------------------------------------------------------------
+# ---- layout measurements -------------------------------------------------------------------
 
 cat >"$work/measure.js" <<'END'
 const box = element => {
@@ -177,7 +175,7 @@ pre.textContent = btoa(unescape(encodeURIComponent(JSON.stringify(measured))));
 document.body.append(pre);
 END
 
-measure() { # NAME OPTION…: into NAME.measured
+measure() { # NAME OPTION…: writes NAME.measured
     local name=$1
     shift
     {
@@ -188,56 +186,56 @@ measure() { # NAME OPTION…: into NAME.measured
         sed -n 's,.*<pre id="measured">\([^<]*\)</pre>.*,\1,p' | base64 -d >"$work/$name.measured"
     [ -s "$work/$name.measured" ] || echo "nothing could be measured of $name.html"
 }
-say() { jq -e --slurpfile run "$work/lunch.json" "$1" "$work/lunch.measured"; }
+layout_matches() { jq -e --slurpfile run "$work/lunch.json" "$1" "$work/lunch.measured"; }
 
 measure lunch --window-size=1280,900
 run='$run[0].scenarios[0]'
-ok "its title is the scenario's" say ".title == $run.name"
-ok "a lane for each node" say "[.drawings[0].lanes[].node] == $run.nodes"
-# Spans with the same state one after another are one bar.
-ok "each lane's states, in order and at their times" say "
+ok "its title is the scenario's" layout_matches ".title == $run.name"
+ok "a lane for each node" layout_matches "[.drawings[0].lanes[].node] == $run.nodes"
+# Consecutive spans with the same state form one bar.
+ok "each lane's states, in order and at their times" layout_matches "
     def bars: reduce .[] as \$s ([]; if length > 0 and .[-1].state == \$s.state then .[-1].to = \$s.to else . + [\$s] end);
     . as \$page | $run as \$r | all(\$r.nodes[]; . as \$node
         | [\$r.spans[] | select(.node == \$node and .to_ms > .from_ms) | {state, from: .from_ms, to: .to_ms}] | bars
         | . == [\$page.drawings[0].lanes[] | select(.node == \$node) | .states[] | {state, from, to}])"
-ok "and in order from left to right, without holes" say '
+ok "the bars run from left to right without gaps" layout_matches '
     all(.drawings[0].lanes[].states; . as $s | all(range(1; length); ($s[.].box.left - $s[. - 1].box.right) | fabs < 1.5))'
-ok "a state has a colour, and no two have the same" say '
+ok "a state has a colour, and no two have the same" layout_matches '
     [.drawings[0].lanes[].states[] | {state, fill}] | unique | group_by(.state) | all(length == 1)
         and (map(.[0].fill) | unique | length) == length and length >= 4'
-ok "and words, where there is room" say '
+ok "each bar that is wide enough has a label" layout_matches '
     all(.drawings[0].lanes[].states[]; .box.right - .box.left < 12 or .label != "")'
-ok "lanes lie one beneath another" say '
+ok "lanes lie one beneath another" layout_matches '
     [.drawings[0].lanes[].states[0].box] | .[0].bottom < .[1].top'
-ok "the outage is where the run says" say "
+ok "the outages match the run" layout_matches "
     [.drawings[0].outages[] | {from_ms: .from, to_ms: .to}] == $run.outages and ($run.outages | length) > 0"
-ok "its band begins at the flag of the crash" say '
+ok "the outage band begins at the crash's flag" layout_matches '
     .drawings[0] | (.flags[] | select(.text | contains("server01")) | select(.at == 60000)) as $crash
     | (.outages[] | select(.from == 60000)).box.left - $crash.x | fabs < 1.5'
-ok "and goes through all lanes" say '
+ok "the outage band crosses all lanes" layout_matches '
     .drawings[0] | .outages[0].box as $band
     | all(.lanes[].states[].box; .top > $band.top and .bottom < $band.bottom)'
-ok "no words lie over others" say '.drawings[0].overlaps == [] or error(.drawings[0].overlaps | join("\n"))'
-ok "the page is as wide as the window" say '.wide <= 0'
-ok "the drawing fits into it" say '.drawings[0].box.right <= 1280'
-ok "light" say '.background | test("25[0-9], 25[0-9], 2[45][0-9]")'
+ok "no labels overlap" layout_matches '.drawings[0].overlaps == [] or error(.drawings[0].overlaps | join("\n"))'
+ok "the page is as wide as the window" layout_matches '.wide <= 0'
+ok "the drawing fits into it" layout_matches '.drawings[0].box.right <= 1280'
+ok "light" layout_matches '.background | test("25[0-9], 25[0-9], 2[45][0-9]")'
 
 measure lunch --window-size=1280,900 --blink-settings=preferredColorScheme=0
-ok "dark, where the browser wants it" say '.background | test("rgb\\([12]?[0-9], [12]?[0-9], [12]?[0-9]\\)")'
-ok "with light words" say '.ink | test("rgb\\(2")'
+ok "the page follows a dark colour scheme" layout_matches '.background | test("rgb\\([12]?[0-9], [12]?[0-9], [12]?[0-9]\\)")'
+ok "the dark page has light text" layout_matches '.ink | test("rgb\\(2")'
 measure lunch --window-size=500,900
-ok "on a telephone the drawing scrolls, not the page" say '.wide <= 0 and .drawings[0].box.right > 500'
+ok "on a phone the drawing scrolls, not the page" layout_matches '.wide <= 0 and .drawings[0].box.right > 500'
 
 measure both --window-size=1280,900
 both() { jq -e "$1" "$work/both.measured"; }
 ok "of two scenarios, both are drawn and found" both '(.drawings | length) == 2 and .links == 2'
 ok "a day has a drawing that can be scrolled" both '.drawings[0].box | .right - .left < 2600'
-ok "with a flag for each thing that happened" both '.drawings[0].flags | length == 92'
-ok "and no words over others" both '.drawings[0].overlaps == [] or error(.drawings[0].overlaps | join("\n"))'
+ok "each event of the day has a flag" both '.drawings[0].flags | length == 92'
+ok "no labels of the day overlap" both '.drawings[0].overlaps == [] or error(.drawings[0].overlaps | join("\n"))'
 
-# ---- seen ----------------------------------------------------------------------------------
+# ---- screenshot ----------------------------------------------------------------------------
 
-# The browser itself counts the colours of its picture.
+# The browser itself counts the colours in the screenshot.
 browse "file://$work/lunch.html" --window-size=1280,900 --screenshot="$work/shot.png" >/dev/null
 cat >"$work/count.html" <<END
 <!DOCTYPE html><body><img id="shot" src="data:image/png;base64,$(base64 -w0 "$work/shot.png")"><script>
@@ -262,9 +260,9 @@ browse "file://$work/count.html" --dump-dom --virtual-time-budget=10000 |
     sed -n 's,.*<pre id="colours">\([^<]*\)</pre>.*,\1,p' >"$work/colours"
 ok "the picture has the size of the window" grep -q '^1280x900 ' "$work/colours"
 colour() { grep -qF " $1" "$work/colours" || { cat "$work/colours" && false; }; }
-ok "what is Active is seen in its colour" colour 46,125,91
-ok "what is Standby, too" colour 197,211,223
-ok "and the outage" colour 194,54,47
+ok "the screenshot has the colour of Active" colour 46,125,91
+ok "the screenshot has the colour of Standby" colour 197,211,223
+ok "the screenshot has the colour of an outage" colour 194,54,47
 
 echo "$passed passed, $failed failed"
 [ $failed -eq 0 ]

@@ -1,8 +1,6 @@
 #!/bin/bash
-# Certificates that end soon are a warning, and `baton certificates` makes and renews those of the
-# peers: with a real etcd, a real batond, and certificates of OpenSSL and OpenSSH.
-#
-#   certificates.sh BUILD_DIRECTORY
+# Tests the warning about expiring certificates, and that `baton certificates` creates and renews peer certificates.
+# Uses a real etcd, a real batond, and certificates from OpenSSL and OpenSSH.
 # shellcheck disable=SC2317  # called by ok and wait_for
 set -u
 export LC_ALL=C.UTF-8
@@ -19,7 +17,7 @@ passed=0 failed=0 port=$((12000 + $$ % 20000)) ca=$work/ca
 umask 022
 cd "$work" || exit 2
 
-ok() { # WHAT COMMAND…
+ok() { # TITLE COMMAND…
     if "${@:2}" >said 2>&1; then
         passed=$((passed + 1))
     else
@@ -28,7 +26,7 @@ ok() { # WHAT COMMAND…
     fi
 }
 
-says() { # EXIT_CODE PATTERN ARGUMENTS…
+baton_exits() { # EXIT_CODE PATTERN ARGUMENTS…
     local text rc
     text=$(BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" "${@:3}" 2>&1)
     rc=$?
@@ -37,14 +35,14 @@ says() { # EXIT_CODE PATTERN ARGUMENTS…
 }
 
 preflight() { # OUTCOME PATTERN
-    ask preflight --config baton.xml --json |
+    run_baton preflight --config baton.xml --json |
         jq -r '.groups[0].checks[] | select(.name == "certificates") | "\(.outcome) \(.detail)"' |
         tee /dev/stderr | grep -qE "^$1 .*$2"
 }
 
-quiet() { ask check | grep -v certificate; }
+quiet() { run_baton check | grep -v certificate; }
 
-shorten() { # FILE DAYS [CA]: a certificate for the key of server01
+shorten() { # FILE DAYS [CA]: creates a short-lived certificate for server01's key
     openssl req -new -x509 -key "$ca/server01.key" -subj /O=server01 -days "$2" -out "$1" \
         -CA "${3:-$ca/ca}.pem" -CAkey "${3:-$ca/ca}.key" -config /dev/null \
         -addext subjectAltName=DNS:server01,IP:127.0.0.1
@@ -53,28 +51,28 @@ shorten() { # FILE DAYS [CA]: a certificate for the key of server01
 end_of() { date -d "$(openssl x509 -in "$1" -noout -enddate | cut -d= -f2)" +%s; }
 lasts() { openssl x509 -in "$1" -noout -checkend $(($2 * 86400)); } # FILE DAYS
 
-# ---- Making them ----------------------------------------------------------------------------
+# ---- Creating certificates ------------------------------------------------------------------
 
-ok "nothing to renew" says 1 "has no CA.*baton certificates server01=" certificates --out "$ca"
+ok "nothing to renew" baton_exits 1 "has no CA.*baton certificates server01=" certificates --out "$ca"
 for wrong in server02 server02= ../x=10.0.0.1 x=10.0.0.256 x=a,URI:b ca=10.0.0.1 server01=10.0.0.2; do
-    ok "$wrong is refused" says 2 "NAME=ADDRESS|is taken" certificates --out "$ca" server01=10.0.0.1 $wrong
+    ok "$wrong is refused" baton_exits 2 "NAME=ADDRESS|is taken" certificates --out "$ca" server01=10.0.0.1 $wrong
 done
 ok "a refusal writes nothing" [ ! -e "$ca" ]
-ok "they are made" says 0 "made $ca/server02.pem" certificates --out "$ca" \
+ok "the certificates are created" baton_exits 0 "made $ca/server02.pem" certificates --out "$ca" \
     server01=127.0.0.1 server02=127.0.0.2,::1,b.test
 for check in "hostname server02" "hostname b.test" "ip 127.0.0.2" "ip ::1"; do
     # shellcheck disable=SC2086  # two words
-    ok "for the $check" openssl verify -x509_strict -CAfile "$ca/ca.pem" -verify_$check "$ca/server02.pem"
+    ok "the certificate is valid for the $check" openssl verify -x509_strict -CAfile "$ca/ca.pem" -verify_$check "$ca/server02.pem"
 done
 ok "keys are secret" [ "$(stat -c %a "$ca"/*.key | sort -u)" = 600 ]
-ok "they do not end together" [ $(($(end_of "$ca/server01.pem") - $(end_of "$ca/server02.pem"))) -gt 500000 ]
+ok "the certificates expire on different days" [ $(($(end_of "$ca/server01.pem") - $(end_of "$ca/server02.pem"))) -gt 500000 ]
 mv "$ca/ca.key" locked
-ok "a CA without its key is not replaced" says 1 "ca.key is missing" certificates --out "$ca" server03=127.0.0.3
+ok "a CA without its key is not replaced" baton_exits 1 "ca.key is missing" certificates --out "$ca" server03=127.0.0.3
 cp "$ca/server01.key" "$ca/ca.key"
-ok "a wrong key signs nothing" says 1 "not the certificate of ca.key" certificates --out "$ca"
+ok "a wrong key signs nothing" baton_exits 1 "not the certificate of ca.key" certificates --out "$ca"
 mv locked "$ca/ca.key"
 
-# ---- A CA of OpenSSL that ends soon -----------------------------------------------------------
+# ---- An OpenSSL CA that expires soon ----------------------------------------------------------
 
 mkdir old
 openssl req -x509 -newkey rsa:2048 -nodes -days 9 -subj /CN=ca -keyout old/ca.key -out old/ca.pem 2>/dev/null
@@ -82,12 +80,12 @@ shorten old/by-ca.pem 5 old/ca
 shorten old/by-other.pem 5
 cp -R old before
 chmod 640 old/by-ca.pem
-ok "it is renewed too" says 0 "Copy the renewed ca.pem" certificates --out old
-ok "for years" lasts old/ca.pem 3000
+ok "the CA is renewed too" baton_exits 0 "Copy the renewed ca.pem" certificates --out old
+ok "the renewed CA is valid for years" lasts old/ca.pem 3000
 ok "the old CA accepts the new certificate" openssl verify -CAfile before/ca.pem old/by-ca.pem
 ok "the new CA accepts the old certificate" openssl verify -CAfile old/ca.pem before/by-ca.pem
 ok "the file keeps its mode" [ "$(stat -c %a old/by-ca.pem)" = 640 ]
-ok "that of another CA is left alone" cmp before/by-other.pem old/by-other.pem
+ok "a certificate of another CA is left alone" cmp before/by-other.pem old/by-other.pem
 
 # ---- ssh, WinRM and the API -------------------------------------------------------------------
 
@@ -97,14 +95,14 @@ ssh-keygen -q -N '' -t ed25519 -f signer
 for type in ed25519 ecdsa rsa; do
     ssh-keygen -q -N '' -t $type -f $type && ssh-keygen -q -s signer -I baton -n root -V +29d $type.pub
     sed "s,<ssh/>,<ssh port=\"1\" identity=\"$type\"/>," plain.xml >baton.xml
-    ok "ssh with $type" preflight fail "ssh certificate ends in 2[89] days.*$type-cert.pub"
+    ok "ssh with $type" preflight fail "ssh certificate expires in 2[89] days.*$type-cert.pub"
 done
 ssh-keygen -q -s signer -I baton -V +31d rsa.pub
-ok "31 days are enough" preflight ok "the first certificate ends on"
+ok "31 days are enough" preflight ok "the first certificate expires on"
 ssh-keygen -q -s signer -I baton -V 20200101:20200102 rsa.pub
-ok "one that has ended" preflight fail "has ended at 2020-01-0"
+ok "an expired ssh certificate fails" preflight fail "expired at 2020-01-0"
 ssh-keygen -q -s signer -I baton rsa.pub
-ok "one without an end" preflight ok "no certificate with an end"
+ok "an ssh certificate without an expiry date passes" preflight ok "no certificate with an expiry date"
 
 shorten short.pem 10
 openssl s_server -quiet -www -accept "127.0.0.1:$((port + 4))" -cert short.pem -key "$ca/server01.key" >winrm.log 2>&1 &
@@ -113,12 +111,12 @@ servers+=($!)
 sed -e "0,/<ssh\/>/s,,<winrm user=\"baton\" password=\"windows\" port=\"$((port + 4))\" ca=\"ca/ca.pem\"/>," \
     -e 's,<ssh/>,<ssh port="1"/>,; s,<group,<secret name="windows" file="password"/>&,' plain.xml >baton.xml
 wait_for 10 openssl s_client -connect "127.0.0.1:$((port + 4))" </dev/null >said 2>&1
-ok "WinRM" preflight fail "WinRM ends in (9|10) days.*https://127.0.0.1:$((port + 4))"
+ok "WinRM" preflight fail "WinRM expires in (9|10) days.*https://127.0.0.1:$((port + 4))"
 
 sed 's,<ssh/>,<ssh port="1"/>,; s,<group,<api certificate="short.pem" key="ca/server01.key"/>&,' plain.xml >baton.xml
-ok "the API" preflight fail "the API ends in .*short.pem"
+ok "the API" preflight fail "the API expires in .*short.pem"
 
-# ---- Peers: the warning comes, and goes by the renewal of the manual ---------------------------
+# ---- Peers: the warning appears, and disappears after the manual's renewal procedure -----------
 
 shorten node.pem 10
 shorten etcd.pem 20
@@ -126,7 +124,7 @@ etcd --data-dir etcd --listen-client-urls "https://127.0.0.1:$port" --advertise-
     --listen-peer-urls "http://127.0.0.1:$((port + 1))" --cert-file etcd.pem --key-file "$ca/server01.key" \
     --trusted-ca-file "$ca/ca.pem" --client-cert-auth >etcd.log 2>&1 &
 servers+=($!)
-# A reload explores the policy, which files.lua is not made for.
+# A reload runs the explorer on the policy, and files.lua does not support that.
 cat >policy.lua <<'LUA'
 local up = param.directory .. "/server01.up"
 local service = require("resource").new {
@@ -150,31 +148,32 @@ rm nodes/server01.up
 servers+=($!)
 wait_for 10 [ -S guardian.sock ] || fail "the guardian does not start"
 start_daemon batond.log
-wait_for 40 ask failover files >/dev/null 2>&1 # server02 has no Baton, so the first start needs an operator
-wait_for 40 owner_is server01 || fail "server01 does not get the baton"
+wait_for 40 run_baton failover files >/dev/null 2>&1 # no batond on server02: an operator must start the group
+wait_for 40 owner_is server01 || fail "server01 does not become the owner"
 
-ok "check warns" says 1 "WARNING.*this peer ends in (9|10) days.*node.pem" check
-ok "the metric has the date" says 0 \
+ok "check warns" baton_exits 1 "WARNING.*this peer expires in (9|10) days.*node.pem" check
+ok "the metric has the date" baton_exits 0 \
     "^baton_certificate_expiry_timestamp_seconds\{group=\"files\"\} $(end_of node.pem)$" metrics
-ok "the status has the advice" says 0 "renew it with baton certificates" status --json
+ok "the status has the advice" baton_exits 0 "renew it with baton certificates" status --json
 ok "preflight warns" preflight fail node.pem
-ok "batond --check warns" grep "warning: the certificate of this peer ends" \
+ok "batond --check warns" grep "warning: the certificate of this peer expires" \
     <("$build/core/programs/batond/batond" --check --config baton.xml 2>&1)
-ask pause files >/dev/null
-ok "a pause does not hide it" says 1 "paused.*Also, the certificate of this peer" check
-ask resume files >/dev/null
+run_baton pause files >/dev/null
+ok "a pause does not hide it" baton_exits 1 "paused.*Also, the certificate of this peer" check
+run_baton resume files >/dev/null
 
 cp node.pem "$ca/server01.pem"
-ok "they are renewed" says 0 "renewed $ca/server01.pem" certificates --out "$ca"
+ok "the certificates are renewed" baton_exits 0 "renewed $ca/server01.pem" certificates --out "$ca"
 cp "$ca/server01.pem" node.pem
-ok "preflight sees that of etcd" preflight fail "of etcd ends in (19|20) days"
-ok "the listener has the old one until a reload" wait_for 40 says 1 "node.pem is renewed, but needs a reload" check
-ok "reload" says 0 "" reload
-ok "check sees that of etcd" wait_for 30 says 1 "of etcd ends in (19|20) days.*https://127.0.0.1:$port" check
+ok "preflight reports etcd's certificate" preflight fail "of etcd expires in (19|20) days"
+ok "the listener uses the old certificate until a reload" wait_for 40 \
+    baton_exits 1 "node.pem was renewed, but batond needs a reload" check
+ok "reload" baton_exits 0 "" reload
+ok "check reports etcd's certificate" wait_for 30 baton_exits 1 "of etcd expires in (19|20) days.*https://127.0.0.1:$port" check
 cp "$ca/server01.pem" etcd.pem
-ok "etcd needs no restart" preflight ok "the first certificate ends on [0-9-]+$"
-ok "the warning goes" wait_for 50 quiet
-ok "the service was not moved" says 0 '"epoch": 1,' status --json
+ok "etcd needs no restart" preflight ok "the first certificate expires on [0-9-]+$"
+ok "the warning disappears" wait_for 50 quiet
+ok "the service was not moved" baton_exits 0 '"epoch": 1,' status --json
 
 echo "$passed passed, $failed failed"
 [ $failed -eq 0 ]

@@ -1,8 +1,6 @@
 #!/bin/bash
-# Three controllers share twelve groups by a store: one is killed, one ends, one is stopped for a while,
-# and each group is watched by one of them all the time, from where the last one left it.
-#
-#   controllers.sh BUILD_DIRECTORY
+# Three controllers share twelve groups through etcd. One is killed, one exits and one is suspended; each group must
+# always be managed by one controller, which continues from its predecessor's state.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -23,7 +21,7 @@ end_all() {
 }
 trap end_all EXIT
 
-ok() { # WHAT COMMAND…: within 30 s
+ok() { # TITLE COMMAND…: must succeed within 30 s
     local what=$1
     shift
     wait_for 30 "$@" || fail "FAILED: $what"
@@ -45,7 +43,7 @@ XML
     done
 }
 
-start() { # N: controller N
+start() { # N: starts controller N
     cat >"$work/$1.xml" <<XML
 <baton>
   <state directory="$work/state$1"/><control socket="$work/$1.sock"/><api enabled="no"/>
@@ -62,26 +60,26 @@ XML
     disown
 }
 
-of() { # N WORD…: ask controller N
+of() { # N ARGUMENT…: runs baton against controller N
     local n=$1
     shift
     BATON_SOCKET=$work/$n.sock timeout 10 "$build/tools/baton/baton" "$@" 2>&1
 }
 
-# Names of all groups that the controllers N… say they watch, and that are settled.
+# Prints the groups that the controllers N… manage and that have an active node.
 watched() {
     local n
     for n in "$@"; do
         of "$n" status --json | jq -r '.groups[] | select(.active_node != null) | .name' 2>/dev/null
     done | sort
 }
-all_are_watched_by() { # N…: each group by one of them
+all_are_watched_by() { # N…: exactly one of them manages each group
     local all
     all=$(watched "$@")
     [ "$(wc -l <<<"$all")" = $GROUPS_ALL ] && [ "$(sort -u <<<"$all" | wc -l)" = $GROUPS_ALL ]
 }
-one_of() { watched "$1" | head -n 1; } # a group that controller N has
-is_now() { # GROUP HOLDER EPOCH N…: by whichever of these has it
+one_of() { watched "$1" | head -n 1; } # prints one group of controller N
+is_now() { # GROUP ACTIVE_NODE EPOCH N…: as reported by any of these controllers
     local group=$1 wanted="$2 $3" n
     shift 3
     for n in "$@"; do
@@ -93,7 +91,7 @@ is_paused() { # GROUP N…
     shift
     for n in "$@"; do of "$n" status "$group" --json | jq -e '.groups[0].paused' 2>/dev/null; done | grep -qx true
 }
-all_served_once() { # by one node each
+all_served_once() { # each group runs on exactly one node
     local i
     for ((i = 1; i <= GROUPS_ALL; i++)); do
         [ "$(find "$work/nodes/$i" -name '*.up' | wc -l)" = 1 ] || return 1
@@ -104,31 +102,31 @@ up_on() { [ -e "$work/nodes/${1#files}/$2.up" ]; }
 mkdir -p "$work/hooks" "$work/nodes"
 cp -R "$here/../../../lua" "$work/" && chmod -R go-w "$work/lua" "$here/files.lua"
 groups >"$work/groups"
-# In memory: a store that waits for a busy disk is another story.
+# Keep etcd's data in memory, so that a busy disk can't affect the test.
 mkdir "$work/etcd" && mount -t tmpfs -o size=256m tmpfs "$work/etcd" && mounted=$work/etcd
 etcd --data-dir "$work/etcd" --logger zap --log-level error >"$work/etcd.log" 2>&1 &
 store=$!
 disown
 
 start 1
-ok "one alone watches all" all_are_watched_by 1
+ok "a single controller manages all groups" all_are_watched_by 1
 start 2
 start 3
-ok "three share them" all_are_watched_by 1 2 3
+ok "three controllers share the groups" all_are_watched_by 1 2 3
 has_some() { [ -n "$(one_of "$1")" ]; }
 each_has_some() { has_some 1 && has_some 2 && has_some 3; }
-ok "each has some" each_has_some
+ok "each controller has some groups" each_has_some
 ok "nothing was moved or stopped" all_served_once
 group=$(one_of 2)
-says_where() { of 1 status "$group" | grep -q "watched by the controller control02: ask there"; }
-ok "another one says where a group is" says_where
-says_who() { of 1 status | grep -q "control02, control03"; }
-ok "and who is there" says_who
+names_controller() { of 1 status "$group" | grep -q "watched by the controller control02: send the request there"; }
+ok "another controller names the group's controller" names_controller
+lists_controllers() { of 1 status | grep -q "control02, control03"; }
+ok "the status lists the other controllers" lists_controllers
 
-# The next one knows who has the baton, and with which epoch.
+# The succeeding controller must know the active node and the epoch.
 of 2 failover "$group" --to server02 --reason test --wait >"$work/said" || fail "no failover: $(cat "$work/said")"
 ok "control02 moves $group" is_now "$group" server02 2 2
-has_another() { other=$(watched 2 | grep -vxm 1 "$group"); } # groups are still on their way to it
+has_another() { other=$(watched 2 | grep -vxm 1 "$group"); } # groups may still be in transfer to control02
 ok "control02 has another group" has_another
 of 2 pause "$other" --reason "work on the rack" >/dev/null || fail "no pause of $other"
 kill -9 "${controller[2]}"
@@ -137,51 +135,51 @@ ok "$group is where it was, with its epoch" is_now "$group" server02 2 1 3
 ok "and was not touched" up_on "$group" server02
 ok "$other is paused still" is_paused "$other" 1 3
 rm "$work/nodes/${group#files}/server02.ok"
-ok "who has it now moves it, with the next epoch" is_now "$group" server01 3 1 3
+ok "the new controller moves $group, with the next epoch" is_now "$group" server01 3 1 3
 start 2
 ok "control02 is back: it gets its share" all_are_watched_by 1 2 3
-says_why_it_moved() { # the one that moved it, though control02 has it again
+has_grant_in_history() { # the grant stays in the history of the controller that made it
     local n
     for n in 1 3; do of $n history "$group" --json; done |
         jq -c 'arrays | .[] | select(.kind == "grant" and .epoch == 3)' | grep -q .
 }
-ok "who moved $group meanwhile still says why" says_why_it_moved
+ok "the controller that moved $group still has the grant in its history" has_grant_in_history
 
-# A pause is everybody's.
-pauses_one() { # a busy machine may lose its lease for a moment, and the group with it
+# A pause applies on all controllers.
+pauses_one() { # retried: on a busy machine the controller may briefly lose its lease and the group
     group=$(one_of 3)
     [ -n "$group" ] && of 3 pause "$group" --reason "work on the rack" >/dev/null
 }
-ok "control03 pauses one" pauses_one
+ok "control03 pauses a group" pauses_one
 kill "${controller[3]}"
 ok "control03 ends: the others watch its groups" all_are_watched_by 1 2
 ok "$group is paused still" is_paused "$group" 1 2
 
-# One that stands still for longer than its lease finds that all is taken, and does nothing.
+# A controller that is suspended for longer than its lease finds its groups taken over, and must do nothing.
 has_one_that_can_move() {
     group=$(of 1 status --json |
         jq -r '[.groups[] | select(.active_node == "server01" and .epoch == 1 and (.paused | not)).name][0] // empty')
     [ -n "$group" ]
 }
-ok "control01 has some" has_one_that_can_move
+ok "control01 has a group that can move" has_one_that_can_move
 kill -STOP "${controller[1]}"
-ok "control01 stands still: control02 watches all" all_are_watched_by 2
+ok "control01 is suspended: control02 watches all" all_are_watched_by 2
 rm "$work/nodes/${group#files}/server01.ok"
 ok "$group fails on server01 and is moved" is_now "$group" server02 2 2
 kill -CONT "${controller[1]}"
 each_has_some_of_two() { all_are_watched_by 1 2 && has_some 1; }
-ok "control01 goes on: it gets its share again" each_has_some_of_two
+ok "control01 resumes: it gets its share again" each_has_some_of_two
 ok "each group is served once" all_served_once
 
-# Then there is no group whose metrics could tell.
-tells_monitoring() {
-    of "$1" check | grep -q "^BATON UNKNOWN - control0$1 watches none of 12 groups, its lease is not renewed: " &&
+# Without etcd a controller has no groups, so check, status and the lease metric must report the problem.
+reports_lost_lease() {
+    of "$1" check | grep -q "^BATON UNKNOWN - control0$1 manages none of 12 groups, and can't renew its etcd lease: " &&
         of "$1" metrics | grep -qx "baton_controller_lease 0" &&
-        of "$1" status files1 | grep -q "files1 is not watched by control0$1, which watches none now: "
+        of "$1" status files1 | grep -q "files1 is not managed by the controller control0$1, which manages no group now: "
 }
 kill -STOP $store
-ok "etcd does not answer: control01 says so" tells_monitoring 1
-ok "… and control02" tells_monitoring 2
+ok "etcd does not answer: control01 reports that" reports_lost_lease 1
+ok "… and so does control02" reports_lost_lease 2
 kill -CONT $store
 ok "etcd answers: all are watched again" all_are_watched_by 1 2
 

@@ -15,7 +15,7 @@ require "the configuration is edited" lab_on server01 sh -c 'systemctl cat recor
     echo other.service >>/etc/baton/units && sed -i s/records.service/other.service/ /etc/baton/baton.xml &&
     grep other.service /etc/baton/baton.xml'
 require "batond restarts" peers_restart server01
-count_guardians() { lab_log server01 | grep -c 'connected to a new guardian'; }
+count_guardians() { lab_log server01 | grep -c 'connected to a new baton-guardian process'; }
 has_new_guardian() { [ "$(count_guardians)" -gt "$before" ]; }
 before=$(count_guardians)
 peers_signal KILL server01 baton-guardian

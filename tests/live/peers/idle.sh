@@ -1,6 +1,6 @@
 #!/bin/bash
-# Nothing grows on idle peers: not etcd, not the servers' logs, not their files. etcd, set up as in the guide, passes
-# preflight; and batond notices a full etcd although it writes nothing.
+# On idle peers, etcd, the servers' logs and their files must not grow. etcd, set up as in the guide, must pass
+# preflight, and batond must detect a full etcd although it writes nothing.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -12,7 +12,7 @@ lab_up records
 peers_guard "${LAB_QUICK[@]}"
 
 has_settled() { lab_status 'all(.nodes[].probes[]; .resting or .status == "ok") and all(.readiness.checks[]; .since)'; }
-# The journal's size depends on its retention; tests/unit/live/journal/test_journal.c has that bound.
+# The journal's size depends on its retention; tests/unit/live/journal/test_journal.c tests that limit.
 footprint() {
     local host
     peers_etcdctl server03 endpoint status --write-out=json | jq '.[0].Status.header.revision'
@@ -21,7 +21,7 @@ footprint() {
         lab_on "$host" find /run /tmp /var/lib/baton -xdev -type f ! -name 'journal.db*' ! -path '/run/log/*' -printf '%p %s\n' | sort
     done
 }
-preflight_says() { # CHECK OUTCOME
+preflight_reports() { # CHECK OUTCOME
     lab_baton preflight --json | jq -e ".groups[0].checks[] | select(.name == \"$1\") | debug | .outcome == \"$2\""
 }
 fill_etcd() { not peers_etcdctl server03 put /junk "$(printf '%060000d' 0)"; }
@@ -32,8 +32,8 @@ footprint >"$LAB_DIR/footprint"
 renewals=$(lab_status .peers.lease.renewals)
 require "the lease is renewed ten more times" wait_for 60 lab_status ".peers.lease.renewals >= $renewals + 10"
 check "nothing has grown" diff "$LAB_DIR/footprint" <(footprint)
-check "batond is content with etcd" lab_status '[.readiness.checks[] | select(.name | startswith("etcd-")).outcome] == ["ok", "ok", "ok"]'
+check "batond's etcd checks pass" lab_status '[.readiness.checks[] | select(.name | startswith("etcd-")).outcome] == ["ok", "ok", "ok"]'
 
-require "somebody else fills etcd" wait_for 60 fill_etcd
-check "preflight reports the alarm" preflight_says etcd-space fail
+require "another client fills etcd" wait_for 60 fill_etcd
+check "preflight reports the alarm" preflight_reports etcd-space fail
 check "batond notices that it can't write" wait_for 30 lab_status .peers.lease.refusal

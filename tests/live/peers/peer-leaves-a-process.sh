@@ -13,7 +13,7 @@ extend_unit server01 KillMode=process NotifyAccess=all ExecStart= \
 peers_guard "${LAB_QUICK[@]}"
 
 peers_signal STOP server01 batond
-# No batond tells the next guardian of the deadline.
+# The restarted guardian must enforce the deadline without receiving it from batond.
 peers_signal KILL server01 baton-guardian
 LAB_AT=server02
 check "server02 takes over" wait_for 60 lab_is_active server02

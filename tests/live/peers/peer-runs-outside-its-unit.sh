@@ -12,7 +12,7 @@ lab_up records
 PEERS_XML='<guardian watchdog="/opt/watchdog" watchdog-timeout="2s"/>'
 lab_each lab_on mkfifo -m 666 /opt/watchdog
 
-# A container has no watchdog. This one cuts the power when it has not been fed for 2 s.
+# A container has no watchdog device. This stand-in cuts the power when it gets no write for 2 s.
 run_watchdog() { # SERVER
     lab_on "$1" bash -c 'exec <>/opt/watchdog; read -r; while read -rt 2; do :; done' && lab_power_off "$1"
 }

@@ -38,7 +38,7 @@ is_steady() {
         and any(.nodes[]; .owns_group and .state == \"Active\") and all(.nodes[]; .healthy == \"yes\")"
 }
 await_steady() { require "$victim, N = $n: all agree on one active node $1" wait_for 60 is_steady; }
-move_to() { LAB_BATON_SECONDS=20 peers_move server03 "$1" >/dev/null 2>&1; } # it may fail
+move_to() { LAB_BATON_SECONDS=20 peers_move server03 "$1" >/dev/null 2>&1; } # the move may fail
 
 for victim in {batond,guardian}' on '{server01,server02}; do
     read -r program _ host <<<"$victim"
@@ -55,5 +55,5 @@ for victim in {batond,guardian}' on '{server01,server02}; do
     check "$victim was killed, and survived in the end" test $n -gt 1 -a $n -lt 500
 done
 await_steady "in the end"
-check "it serves" lab_await_answer 15
-check "epochs only rose, and each went to one node" lab_epochs_rise
+check "the client is served" lab_await_answer 15
+check "epochs only increased, and each was granted to one node" lab_epochs_rise

@@ -1,5 +1,5 @@
 #!/bin/bash
-# peers-proof.sh BUILD [SEED [SECONDS]]: a Baton on every node, with Postfix and Dovecot, under random faults.
+# peers-proof.sh BUILD [SEED [SECONDS]]: tests peer mode with Postfix and Dovecot under random faults.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"

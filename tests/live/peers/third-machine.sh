@@ -1,6 +1,6 @@
 #!/bin/bash
-# TWO NODES AND A THIRD MACHINE of baton-peers(7): each row of its table, with real etcd on server03.
-#   third-machine.sh BUILD [1|3]     the number of etcd's members; without it both are tried
+# Tests each row of the table of "Two nodes and a third machine" in baton-peers(7), with a real etcd on server03.
+#   third-machine.sh BUILD [1|3]     the number of etcd members; by default both are tested
 if [ $# -lt 2 ]; then
     "$0" "$1" 1 && exec "$0" "$1" 3
     exit
@@ -21,7 +21,7 @@ peers_guard "${LAB_QUICK[@]}" every=1 settle=1
 has_stopped() { ! lab_has_address "$1" && ! lab_on "$1" systemctl --quiet is-active records; }
 is_untouched() { lab_untouched_since "$since" && lab_served_by "$1"; }
 has_quorum() { lab_status 'any(.readiness.checks[]; .name == "etcd-quorum" and .outcome == "ok")'; }
-check "Baton accepts where etcd runs" wait_for 120 has_quorum
+check "the etcd-quorum check passes" wait_for 120 has_quorum
 
 since=$EPOCHREALTIME
 lab_power_off server03
@@ -32,11 +32,11 @@ if [ "$members" = 1 ]; then
     check "the refusal has stopped nothing" is_untouched server01
 else
     check "the service can still move" peers_move server01 server02
-    check "it can move back" peers_await_active 60 server02 && wait_for 60 peers_move server02 server01
+    check "the service can move back" peers_await_active 60 server02 && wait_for 60 peers_move server02 server01
 fi
 lab_boot server03
 require "all is well when the third machine is back" peers_await_etcd server03
-require "both nodes see that" wait_for 90 lab_all_well server01
+require "both nodes are healthy" wait_for 90 lab_all_well server01
 require "the lease is renewed again" wait_for 120 has_quorum
 
 LAB_AT=server02
@@ -63,4 +63,4 @@ lab_power_off server02
 peers_outlast_lease
 check "the third machine and the active node die, and the standby does not start" has_stopped server01
 lab_boot server03
-check "it starts when the third machine is back" wait_for 120 lab_is_active server01
+check "the standby starts when the third machine is back" wait_for 120 lab_is_active server01

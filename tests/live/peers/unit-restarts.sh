@@ -1,6 +1,6 @@
 #!/bin/bash
-# Baton's own units are restarted and stopped, as after an upgrade. The service is not interrupted by a restart, nor
-# by a move to a node whose batond has just been stopped. If the units do not come back, it is stopped in time.
+# Baton's own units are restarted and stopped, as after an upgrade. Neither a restart nor a move to a node whose batond
+# has just stopped may interrupt the service. If the units do not come back, the service must be stopped in time.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -22,12 +22,12 @@ for command in "restart baton-guardian batond" "restart baton-guardian" "try-res
     check "... which replaces the old one" wait_for 30 has_one_guardian
     require "... and all is well" wait_for 60 lab_all_well server01
 done
-check "the service did not notice" is_untouched
+check "the service was not interrupted" is_untouched
 
 lab_on server02 systemctl stop batond
 check "a move to a stopped batond fails" not lab_baton failover --wait
 check "... and says why" output_has "nothing was stopped, because server02 did not agree"
-check "... and the service did not notice" is_untouched
+check "... and the service was not interrupted" is_untouched
 lab_on server02 systemctl start batond
 require "server02 is ready again" wait_for 60 lab_all_well server01
 
@@ -37,7 +37,7 @@ LAB_AT=server02
 check "neither unit comes back: server02 takes over" wait_for 60 lab_is_active server02
 check "... and the old guardian has stopped the service" not lab_on server01 systemctl is-active records
 
-# One controller, whose local command starts a service without a unit: that lives in the cgroup of batond.
+# A single controller starts a service by a local command, without a unit, so the service lives in batond's cgroup.
 lab_install_baton server03 || lab_broken "can't install Baton on server03"
 lab_write server03 /etc/baton/sleeper.lua <<'END'
 local sleeper = require("commands").new {
@@ -57,4 +57,4 @@ require "a single controller starts" lab_on server03 systemctl start batond
 require "... and starts its service" wait_for 60 sleeper_is_active
 before=$(sleeper)
 check "all its units are restarted" lab_on server03 systemctl restart baton-runner baton-guardian batond
-check "... and the service did not notice" test "$(sleeper)" = "${before:-none}"
+check "... and the service was not interrupted" test "$(sleeper)" = "${before:-none}"

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
 lab_up records
-# Containers share the kernel's clock, so only the program that Baton asks gets the step.
+# Containers share the kernel's clock, so apply the step only to `date`, which Baton runs to read the clock.
 lab_write server01 /usr/local/bin/date 755 <<'END'
 #!/bin/sh
 [ ! -e /run/stepped ] || set -- --date='40 seconds' "$@"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The standby is off, and the service dies and can't start on the active node. Baton must say that it is down, try
-# less and less often, and never give up.
+# The standby is off, and the service dies on the active node and can't start. Baton must report the service as down,
+# and retry with a growing back-off without ever giving up.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
@@ -9,7 +9,7 @@ lab_guard "${LAB_QUICK[@]}" restarts=1
 extend_unit server01 'ExecStartPre=sh -c "cut -d. -f1 /proc/uptime >>/run/starts; test -e /run/repaired"' \
     '[Unit]' StartLimitIntervalSec=0
 
-has_paused() { # SECONDS between two starts
+has_paused() { # SECONDS: minimum gap between two starts
     lab_on server01 cat /run/starts | awk -v gap="$1" '{ print } NR > 1 && $1 - last >= gap { ok = 1 } { last = $1 } END { exit !ok }'
 }
 

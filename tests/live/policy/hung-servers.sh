@@ -1,6 +1,6 @@
 #!/bin/bash
-# The kernel accepts connections for a MariaDB or an HTTPS server that hangs. The default probes must find both, and
-# must not make MariaDB block the controller or fill its log.
+# The kernel still accepts connections for a hung MariaDB or HTTPS server. The default probes must detect both hangs,
+# and must not make MariaDB block the controller or fill its log.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"
@@ -22,7 +22,7 @@ END
 service_start() { lab_on "$1" systemctl start records sql web; }
 lab_serve_on server01 || lab_broken "can't start the servers"
 
-# They are groups of their own, because the lab's client is served all the time.
+# MariaDB and the web server get their own groups, because the lab's client must be served throughout.
 lab_resource_xml() { echo "<unit name='${LAB_GROUP/mail/records}.service' port='${PORTS[$LAB_GROUP]}'/>"; }
 declare -A PORTS=([mail]=7000 [sql]=3306 [web]=443)
 SERVICE_SETTINGS=()

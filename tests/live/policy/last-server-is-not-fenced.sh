@@ -8,7 +8,7 @@ lab_up records
 use_own_commands
 lab_guard "${LAB_QUICK[@]}" fence=hook deadline=5 start_attempts=1 restarts=1 restarts_within=15
 
-# After a failed start or stop, the status says that something is left.
+# Makes start and stop fail. After either has failed, the status command reports the service as running.
 break_commands() {
     lab_write "$1" /usr/local/sbin/start-stop-daemon 755 <<'END'
 #!/bin/sh

@@ -13,4 +13,4 @@ require "the service is slow" not lab_on client timeout 1.5 bash -c "head -n 1 <
 check "server01 stays active" not wait_for 25 not lab_is_in_state server01 Active
 lab_on server01 rm /run/records-busy
 check "the service was not touched" lab_untouched_since "$began"
-check "it was started only once" started_once
+check "the service was started only once" started_once

@@ -16,7 +16,7 @@ for agent in /usr/lib/ocf/resource.d/heartbeat/*; do
     echo 'return scenario "starts" { expect.active("server01", { by = 20 }) }' >"$work/starts.lua"
     said=$("$1/tools/baton/baton" simulate "$work/baton.xml" "$work/starts.lua" 2>&1)
     if [ $? = 0 ]; then
-        # Some agents ask a cloud before they print anything.
+        # Some agents contact a cloud API before they print anything, so run them without a network.
         said=$(OCF_ROOT=/usr/lib/ocf unshare --net --map-root-user timeout 20 "$agent" meta-data 2>/dev/null </dev/null |
             BATON_WITHOUT_PACEMAKER=$([[ $alone != *" $name "* ]] || echo true) AGENT=$agent \
                 awk -f "$root/lua/scripts/ocf/meta_data.awk" | xargs -0 | paste -s -d ' ')

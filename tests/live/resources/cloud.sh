@@ -1,6 +1,6 @@
 #!/bin/bash
-# A cloud address as a resource: by the agent awsvip, and by own commands. The cloud is a file on the share, behind
-# stand-ins for the AWS CLI and for curl. Its three calls are those of the EC2 API Reference, with the same effects.
+# Tests a cloud address as a resource, with the agent awsvip and with custom commands. The cloud is a file on the share,
+# behind stand-ins for the AWS CLI and curl. The three calls behave as in the EC2 API Reference.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" /usr/lib/ocf/resource.d/heartbeat/awsvip
 # shellcheck source=tests/lab/lab
@@ -22,7 +22,7 @@ END
 lab_each install_cloud || exit 2
 is_on() { wait_for 90 lab_is_active "$1" && grep -x "$1" "$LAB_DIR/share/cloud"; }
 
-try() { # WHAT ELEMENT
+try() { # TITLE XML_ELEMENT
     lab_configure_elements every=1 settle=1 failback=false fence=hook <<END
 <resources>$2<address ip="$LAB_FLOATING/24" interface="$LAB_INTERFACE"/><unit name="records" port="$SERVICE_PORT"/></resources>
 END
@@ -31,9 +31,9 @@ END
     require "the cloud gives the address to server01" is_on server01
     wait_for 60 lab_all_well server01
     require "a planned move" lab_baton failover --wait
-    check "... takes it along" is_on server02
+    check "... moves the cloud address" is_on server02
     wait_for 60 lab_all_well server02 && lab_power_off server02
-    check "so does a failover from a dead server" is_on server01
+    check "a failover from a dead server moves the cloud address" is_on server01
     lab_boot server02
     check "... which comes back as a standby" wait_for 60 lab_all_well server01
     lab_stop_batond && rm -r "$LAB_DIR/controller/state" && lab_each lab_on rm -r /var/lib/baton-fencing-tokens

@@ -9,7 +9,7 @@ LAB_SERVERS=(server01 server02) LAB_AT=controller
 lab_load services/postgresql
 lab_machines
 
-example() { manual_example baton-drbd.7 "$@" | sed "s,/dev/vdb,/dev/ubdb,; s/\\\\(aq/'/g; s/\<15\>/$POSTGRESQL_VERSION/g"; }
+example() { manual_example baton-drbd.7 "$@" | sed "s,/dev/vdb,/dev/ubdb,; s/\<15\>/$POSTGRESQL_VERSION/g"; }
 follow() { lab_on "$1" bash -euc "$(example guide "$2")" </dev/null; }
 prepare() { # SERVER
     local config=/etc/postgresql/$POSTGRESQL_VERSION/main
@@ -32,11 +32,11 @@ is_mirrored() { wait_for 240 lab_all_well "$1" && wait_for 120 copy_is "$1" UpTo
 finds() { lab_preflight | grep "^drbd-books server02 fail.*$1"; }
 change() { lab_on "$1" sh -c "sed -i '$2' /etc/drbd.d/books.res && drbdadm adjust books && sync"; }
 count_log() { lab_log | grep -c -- "$1"; }
-has_gone_on() { [ "$(count_log 'goes on without its peer')" -gt "$1" ]; }
+has_gone_on() { [ "$(count_log 'continues without its peer')" -gt "$1" ]; }
 
 check "preflight passes" lab_preflight_passes
 change server02 s/resource-and-stonith/resource-only/
-check "preflight finds other fencing" finds 'fencing is not'
+check "preflight finds a wrong DRBD fencing policy" finds 'fencing is not'
 change server02 's/resource-only/resource-and-stonith/; s,sh /run/baton,sh /run/other,'
 check "... and another handler" finds 'handler fence-peer'
 change server02 's,/run/other,/run/baton,'
@@ -57,23 +57,23 @@ check "... and writes" wait_for 60 lab_client_writes
 lab_boot server02
 require "the old primary comes back as a standby" is_mirrored server01
 
-# cut_and_crash CUT…: the primary goes on after that cut, and then dies.
+# cut_and_crash HOST [OTHER]: cuts the link, waits until the primary continues without its peer, then powers it off.
 cut_and_crash() {
     local releases
-    releases=$(count_log 'goes on without its peer')
+    releases=$(count_log 'continues without its peer')
     lab_cut "$@"
-    require "the primary goes on after the cut of $*" wait_for 120 has_gone_on "$releases"
+    require "the primary continues after the cut of $*" wait_for 120 has_gone_on "$releases"
     touch "$LAB_DIR/released"
     require "... and acknowledges rows that its peer lacks" wait_for 60 test "$LAB_DIR/evidence/acknowledged" -nt "$LAB_DIR/released"
-    # That row may be the one that was suspended, whose answer has the time of the cut.
+    # That acknowledgement may be for the suspended write, whose greeting predates the cut, so wait for a new greeting.
     require "... and answers again" wait_for 60 test "$LAB_DIR/evidence/answers" -nt "$LAB_DIR/released"
     lab_power_off server01
 }
 fails_for_copy() { lab_baton failover --force --reason test --to server02 --wait 2>&1 | grep 'the copy is Outdated'; }
 is_not_promoted() {
     check "... so it is not ready" wait_for 60 lab_status 'any(.nodes[]; .name == "server02" and .healthy == "no")'
-    check "... and DRBD is told that its copy is outdated" wait_for 60 copy_is server02 Outdated
-    check "... a person may confirm that the primary is off" wait_for 120 lab_baton confirm-stopped server01 --reason test
+    check "... and DRBD marks its copy as Outdated" wait_for 60 copy_is server02 Outdated
+    check "... an operator may confirm that the primary is off" wait_for 120 lab_baton confirm-stopped server01 --reason test
     check "... but not even a forced failover promotes it" wait_for 90 fails_for_copy
     check "... it is still secondary" lab_on server02 sh -c 'drbdadm role books | grep ^Secondary'
 }
@@ -85,11 +85,11 @@ require "the primary serves again after its boot, still without its peer" wait_f
 lab_reconnect
 require "the copies are mirrored again" is_mirrored server01
 
-# Only the journal knows of this stale copy: Baton can't reach it until the primary is dead.
+# Only Baton's journal records that this copy is stale: Baton can't reach server02 until the primary is dead.
 cut_and_crash server02
 lab_stop_batond KILL 2>/dev/null
 lab_reconnect
-check "a secondary that was cut off from all calls its copy UpToDate" copy_is server02 UpToDate
+check "an isolated secondary still reports its copy as UpToDate" copy_is server02 UpToDate
 require "batond starts again" lab_start_batond
 is_not_promoted
 lab_boot server01

@@ -1,12 +1,12 @@
 #!/bin/bash
-# What people use keepalived for: 64 addresses with a label, in front of a service that runs on both servers, with each
-# kind of requirement, and hooks on the nodes.
+# Tests a typical keepalived use case: 64 addresses, one with a label, in front of a service that runs on both servers,
+# with each kind of requirement, and hooks on the nodes.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
 lab_load services/records
 SERVICE_STANDBY=hot
-service_writers() { :; } # Both run.
+service_writers() { :; } # The service runs on both servers.
 lab_machines
 prepare() { # SERVER
     service_install "$1" && service_start "$1" &&
@@ -34,9 +34,9 @@ check "preflight passes" lab_preflight_passes
 require "batond starts" lab_start_batond
 require "server01 gets all addresses" has_all server01 server02
 check "... with the label" lab_on server01 sh -c "ip -o address show label $LAB_INTERFACE:front | grep $LAB_FLOATING/"
-check "... and only its hook runs, after they are there" has_hooks 'gain server01 1'
+check "... and only its hook runs, after the addresses are added" has_hooks 'gain server01 1'
 
-is_not_ready() { # WHAT BREAK REPAIR
+is_not_ready() { # TITLE BREAK_COMMAND REPAIR_COMMAND
     wait_for 60 lab_all_well server01 && lab_on server02 sh -c "$2"
     check "a standby is not ready if $1" wait_for 30 lab_is_in_state server02 Degraded
     check "... the headline does not call it ready" not lab_headline_has 'server02 is ready'
@@ -46,28 +46,28 @@ is_not_ready() { # WHAT BREAK REPAIR
 is_not_ready "its service is dead" 'systemctl stop records' 'systemctl start records'
 is_not_ready "the command fails" 'rm /run/well' ': >/run/well'
 is_not_ready "a link has no carrier" 'ip link set bt2 down' 'ip link set bt2 up'
-require "it is ready again" wait_for 60 lab_all_well server01
+require "server02 is ready again" wait_for 60 lab_all_well server01
 
 lab_on server01 rm /run/well
 require "the addresses leave a node on which the command fails" has_all server02 server01
 check "... the hooks run in their order, and the failure of one stops nothing" has_hooks 'loss server01 0 gain server02 1'
 check "... but is reported" lab_log_has 'on_loss has exited with 1'
 lab_on server01 touch /run/well
-require "it is ready again" wait_for 60 lab_all_well server02
+require "server01 is ready again" wait_for 60 lab_all_well server02
 
 lab_stop_batond
 require "batond starts again" lab_start_batond
 require "... and finds all well" wait_for 60 lab_all_well server02
 check "... no hook runs twice" has_hooks ''
 
-# This fence allows that a server which is unplugged keeps the addresses. TCP backs off during a long cut.
+# With this fence an unplugged server may keep the addresses. TCP backs off during a long cut.
 lab_event by-hand server01
 lab_cut server02
 require "an unplugged server is replaced" wait_for 30 lab_is_active server01
 lab_event by-hand-end server01
 wait_for 90 lab_status 'any(.nodes[]; .name == "server02" and any(.probes[]; .name == "ssh" and .run > 15))'
 lab_reconnect
-check "it loses the addresses as soon as its cable is back" wait_for 10 not lab_has_address server02
+check "server02 loses the addresses as soon as it is reconnected" wait_for 10 not lab_has_address server02
 check "... all of them" has_all server01 server02
 check "... and its hook runs then" has_hooks 'gain server01 1 loss server02 0'
 require "all is well" wait_for 60 lab_all_well server01

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What Baton makes of an OCF agent's meta-data and exit codes, with an agent that fails on demand.
+# Tests how Baton interprets an OCF agent's meta-data and exit codes, with an agent that fails on demand.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -20,25 +20,25 @@ has_more_calls() { [ "$(calls "$1" "$2")" -gt "$3" ]; }
 is_in() { lab_status "any(.nodes[] | select(.name == \"$1\").resources[]; .name == \"$2\" and .state == \"$3\")"; }
 refuses() { configure "$1" && lab_preflight | grep "^ocf-a server02 fail.*$2"; }
 
-check "a misspelt parameter" refuses "$(agent a '<set name="wrod" value="x"/>')" 'no parameter wrod; did you mean word?'
-check "an unknown one" refuses "$(agent a '<set name="old" value="x"/>')" 'it has: state, word, mode'
-check "a value that is no option" refuses "$(agent a '<set name="mode" value="x"/>')" 'one of: fast, safe'
-check "a missing parameter" refuses '<ocf name="a" agent="test:agent"/>' 'needs the parameter state'
-check "a misspelt agent" refuses '<ocf name="a" agent="test:agnet"/>' 'did you mean agent?'
-check "a missing file of parameters" refuses "$(agent a '' 'parameter-file="/etc/none"')" /etc/none
+check "a misspelt parameter is refused" refuses "$(agent a '<set name="wrod" value="x"/>')" 'no parameter wrod; did you mean word?'
+check "an unknown parameter is refused" refuses "$(agent a '<set name="old" value="x"/>')" 'it has: state, word, mode'
+check "a value that is not an option is refused" refuses "$(agent a '<set name="mode" value="x"/>')" 'one of: fast, safe'
+check "a missing parameter is refused" refuses '<ocf name="a" agent="test:agent"/>' 'needs the parameter state'
+check "a misspelt agent is refused" refuses '<ocf name="a" agent="test:agnet"/>' 'did you mean agent?'
+check "a missing parameter file is refused" refuses "$(agent a '' 'parameter-file="/etc/none"')" /etc/none
 # shellcheck disable=SC2016  # for the agent
 printf '#!/bin/sh\n[ "$1" = meta-data ] || crm_attribute -n x\nexec "${0%%/*}/agent" "$1"\n' |
     lab_write server02 /usr/lib/ocf/resource.d/test/clustered 755
-check "an agent that needs Pacemaker" refuses '<ocf name="a" agent="test:clustered"/>' 'needs Pacemaker: it runs crm_attribute'
+check "an agent that needs Pacemaker is refused" refuses '<ocf name="a" agent="test:clustered"/>' 'needs Pacemaker: it runs crm_attribute'
 fault server02 a.validate-all 'echo ocf-exit-reason:no licence >&2; exit 6'
 check "validate-all fails on one node" refuses "$(agent a)" 'validate-all exits with 6: no licence'
 heal
 
-# On the standby, b can't check itself while a is stopped.
+# On the standby, the monitor of b fails while a is stopped.
 lab_each fault b.monitor '[ -e /run/a ] || exit 1'
 configure "$(agent a '' 'parameter-file="/etc/word"')$(agent b)"
 require "batond starts" lab_start_batond
-require "an error is a stop while an earlier resource is stopped" wait_for 60 lab_all_well server01
+require "a monitor error counts as stopped while an earlier resource is stopped" wait_for 60 lab_all_well server01
 heal
 check "a start has the timeout of the meta-data, and the parameters of the file" calls server01 'a start 0 1[12].000 se cret'
 check "a monitor has the interval of the meta-data" wait_for 30 calls server01 'a monitor 3000 9000'
@@ -53,8 +53,8 @@ wait_for 60 has_more_calls server01 'b monitor' $((active + 2))
 check "a monitor may take longer than a status check" lab_untouched_since "$since"
 check "... and the node stays healthy and answers" not lab_log_has 'Degraded\|→ unsure'
 fault server01 b.monitor 'rm /run/fault.b.monitor; exit 190'
-check "190 is running" wait_for 30 not lab_on server01 test -e /run/fault.b.monitor
-check "... too" not calls server01 'b stop'
+check "a monitor exits with 190" wait_for 30 not lab_on server01 test -e /run/fault.b.monitor
+check "... which counts as running" not calls server01 'b stop'
 
 active=$(calls server01 'b monitor')
 fault server01 b.monitor 'rm /run/fault.b.monitor; exit 1'
@@ -72,7 +72,8 @@ fault server01 b.stop 'rm -f /run/fault.b.*'
 check "a monitor that exceeds its own timeout is a failure" wait_for 60 has_more_calls server01 'b start' 2
 require "... and is repaired" wait_for 60 lab_all_well server01
 
-# Nothing but a monitor shows this instance. The standby's last one is too old for a start, and the next is not due.
+# Only a monitor can detect this instance. The standby's last monitor is too old to allow a start, and the next is not
+# due.
 wait_for 30 has_more_calls server01 'a monitor' $(($(calls server01 'a monitor') + 1))
 lab_event by-hand server02
 fault server01 b.start "[ ! -e $LAB_SHARE/second ] || : >/run/twice"
@@ -90,11 +91,11 @@ lab_is_active server01 || require "the group moves back" wait_for 60 lab_baton f
 require "... and all is well" wait_for 60 lab_all_well server01
 
 fault server01 b.stop 'rm /run/b; echo ocf-exit-reason:still busy >&2; exit 1'
-check "a stop that fails is no stop, whatever the monitor says" not lab_baton failover --wait
+check "a failed stop blocks the move, whatever the monitor reports" not lab_baton failover --wait
 check "... its reason is shown" output_has 'still busy'
 check "... and the resource before it stays" lab_on server01 test -e /run/a
 heal
-require "the service goes on where it was" wait_for 90 lab_all_well server01
+require "the service continues on server01" wait_for 90 lab_all_well server01
 
 fault server01 b.stop 'rm /run/fault.b.stop; sleep 100'
 fault server02 b.start 'setsid -f sleep 1000; rm /run/fault.b.start'
@@ -108,7 +109,7 @@ fault server01 b.monitor 'exit 5'
 check "a start that fails" not lab_baton failback --wait
 check "... shows the agent's reason" output_has 'start exits with 5: no device'
 check "a stop ends what the agent has left" not lab_on server02 pgrep -fx 'sleep 1000'
-require "what was never started need not be installed for the group to move on" wait_for 90 lab_is_active server02
+require "the group moves back although a resource that never started is not installed" wait_for 90 lab_is_active server02
 heal
 
 configure "$(agent a '<set name="word" value="new"/>')$(agent b)" && lab_baton reload
@@ -118,4 +119,4 @@ check "... stops with the old parameters" lab_on server02 sh -c 'grep "^a stop" 
 check "... and starts with the new ones" calls server01 'a start 0 1[12].000 new'
 
 lab_reboot server01
-check "a reboot hands over" wait_for 60 lab_is_active server02
+check "a reboot moves the group" wait_for 60 lab_is_active server02

@@ -43,7 +43,7 @@ agent() { # NAME AGENT ATTRIBUTES NAME=VALUE…
     for pair in "${@:4}"; do echo "<set name=\"${pair%%=*}\" value=\"${pair#*=}\"/>"; done
     echo '</ocf>'
 }
-# In a guest, one monitor of each of these agents takes 10 s in all.
+# In a guest, one round of monitors of all these agents takes 10 s.
 lab_configure_elements status_deadline=30 every=3 timeout=2.8 failback=false fence=hook <<END
 <resources>
 $(agent volumes LVM-activate '' vgname=shop vg_access_mode=system_id)
@@ -59,7 +59,7 @@ $(agent db pgsql 'port="5432"' "pgctl=$bin/pg_ctl" "psql=$bin/psql" pgdata=$LAB_
 END
 lab_start_client
 
-# Prints how many of the resources leave a trace on the server.
+# Prints how many of the resources are present on the server.
 count_traces() {
     lab_on "$1" sh -c "{ test -e /dev/mapper/shop-www && echo volume; findmnt -n $LAB_SHARE; ip route show 198.51.100.0/24
         systemctl is-active nfs-server | grep -x active; exportfs | grep export; pidof postgres; pidof apache2; } | wc -l"

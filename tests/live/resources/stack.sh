@@ -1,6 +1,6 @@
 #!/bin/bash
-# Debian's agents Filesystem, IPaddr2 and nginx in containers, with a key that may run only Baton's own commands. Then
-# the same agents under a batond on the node, whose unit has mounts of its own.
+# Tests Debian's agents Filesystem, IPaddr2 and nginx in containers, with an ssh key that may run only Baton's commands.
+# Then tests the same agents under a local batond, whose unit has a private mount namespace.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" /usr/lib/ocf/resource.d/heartbeat/nginx nginx fuser curl
 # shellcheck source=tests/lab/lab
@@ -15,7 +15,7 @@ http { access_log /srv/data/access.log; server { listen 80; return 200 "$hostnam
 END
 lab_make_loop_disk "$LAB_DIR/files" && lab_each lab_add_loop_disk /dev/disk0 && lab_each lab_on mkdir /var/log/nginx || exit 2
 
-# The agent nginx ends all processes that have its program and its configuration among their arguments.
+# The nginx agent kills all processes whose arguments contain its program and configuration.
 resources="<resources>
   <ocf name='data' agent='Filesystem'>
     <set name='device' value='/dev/disk0'/><set name='directory' value='/srv/data'/><set name='fstype' value='ext4'/>
@@ -45,7 +45,7 @@ restrict() { # SERVER
 }
 lab_each restrict
 require "batond starts" lab_start_batond
-require "all starts on server01" runs_on server01 server02
+require "all resources start on server01" runs_on server01 server02
 require "a planned move" lab_baton failover --wait
 require "... moves all" runs_on server02 server01
 check "... and runs the hook" wait_for 10 lab_on server02 test -e /run/gained
@@ -59,8 +59,8 @@ check "a file system that is gone is noticed" wait_for 60 lab_log_has 'stop data
 require "... and the group moves" runs_on server01 server02
 
 lab_reboot server01
-require "a reboot hands over without a fence" runs_on server02 server01
-check "... indeed" not lab_log_has 'hook fence on server01: ok'
+require "a reboot moves the group" runs_on server02 server01
+check "... without a fence" not lab_log_has 'hook fence on server01: ok'
 check "no command was refused" not lab_on server02 journalctl --quiet --grep refused --identifier baton-node
 lab_stop_batond
 

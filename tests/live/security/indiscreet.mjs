@@ -1,7 +1,7 @@
-// An indiscreet server, over TLS: it answers each request with an error that repeats all that it was
-// told, in clear and as plain text, and notes which planted secrets came.
+// An HTTPS and SMTP server that leaks secrets: it answers each request with an error that echoes the decoded request,
+// and records which planted secrets it has received.
 //
-//   indiscreet.mjs KEY CERTIFICATE WORDS SEEN     prints its ports: for https, and for SMTP in clear
+//   indiscreet.mjs KEY CERTIFICATE WORDS SEEN     prints its HTTPS port and its plain SMTP port
 import { readFileSync, appendFileSync } from "node:fs"
 import { createServer } from "node:https"
 import { createServer as createPlain } from "node:net"
@@ -9,9 +9,9 @@ import { createServer as createPlain } from "node:net"
 const [key, cert, words, seen] = process.argv.slice(2)
 const planted = readFileSync(words, "utf8").trim().split("\n")
 
-function note(told) {
+function recordSecrets(received) {
     for (const word of planted) {
-        if (told.includes(word)) appendFileSync(seen, `${word}\n`)
+        if (received.includes(word)) appendFileSync(seen, `${word}\n`)
     }
 }
 
@@ -27,22 +27,22 @@ const server = createServer({ key: readFileSync(key), cert: readFileSync(cert) }
     request.on("data", piece => body.push(piece))
     request.on("end", () => {
         const basic = /^Basic (.*)/.exec(request.headers.authorization ?? "")
-        const told = [request.headers.authorization, basic ? Buffer.from(basic[1], "base64") : "",
+        const received = [request.headers.authorization, basic ? Buffer.from(basic[1], "base64") : "",
             Buffer.concat(body), JSON.stringify(request.headers)].join(" ")
-        note(told)
+        recordSecrets(received)
         if (request.url === "/version") {
             response.end('{"etcdserver":"3.5.0","etcdcluster":"3.5.0"}')
             return
         }
         const status = request.url.startsWith("/fine") ? 200 : 500
-        // As etcd says it, as WS-Management does, and for whoever looks no closer.
-        const plain = `you said ${told}`
+        // Format the error like etcd, like WS-Management, or as plain text.
+        const plain = `you said ${received}`
         const text = request.url.includes("/v3") ? JSON.stringify({ code: 3, error: plain, message: plain })
             : request.url.includes("wsman") ? fault(plain) : plain
         setTimeout(() => {
             response.writeHead(status, { "Content-Type": text.startsWith("<") ? "application/soap+xml" : "text/plain" })
             response.end(text)
-        }, 200) // so that whoever asks can be looked at meanwhile
+        }, 200) // gives the test time to inspect the client process
     })
 })
 const mail = createPlain(socket => {
@@ -53,9 +53,9 @@ const mail = createPlain(socket => {
         if (words === "AUTH PLAIN") {
             socket.write("334 \r\n")
         } else if (!/^(EHLO|QUIT|RSET|\*)/.test(words)) {
-            const told = Buffer.from(words.replace(/^AUTH PLAIN /, ""), "base64").toString()
-            note(told)
-            socket.write(`535 you said ${told.replaceAll("\0", " ")}\r\n`)
+            const received = Buffer.from(words.replace(/^AUTH PLAIN /, ""), "base64").toString()
+            recordSecrets(received)
+            socket.write(`535 you said ${received.replaceAll("\0", " ")}\r\n`)
         } else {
             socket.write(words.startsWith("EHLO") ? "250-indiscreet\r\n250 AUTH PLAIN\r\n" : "250 fine\r\n")
         }

@@ -1,8 +1,6 @@
 #!/bin/bash
-# The daemon's user plants links, hard links and FIFOs in its folders, and root runs every command that
-# uses those folders. None may hang, change a file of root, or show the content of one.
-#
-#   planted-links.sh BUILD_DIRECTORY
+# The daemon's user plants symbolic links, hard links and FIFOs in its directories, and root runs every command that
+# uses those directories. No command may hang, change a file of root, or reveal the content of such a file.
 set -u
 tree=$(cd "$(dirname "$0")/../../.." && pwd)
 # shellcheck source=tests/able
@@ -18,7 +16,7 @@ trap '[ -z "$daemon" ] || kill "$daemon"; wait; rm -rf "$work"' EXIT
 state=$work/home/state victim=$work/victim
 passed=0 failed=0
 
-ok() { # WHAT COMMAND…
+ok() { # TITLE COMMAND…
     local what=$1
     shift
     if "$@"; then passed=$((passed + 1)); else
@@ -65,15 +63,15 @@ run "$baton" explore baton.xml --faults 1 --time 1 --out failure.lua
 ok "explore saves its result for the user" owned_by nobody "$state/explored/demo.json"
 ok "certificates" run "$baton" certificates a=192.0.2.1 --out "$state/tls"
 ok "root leaves no file of its own" test -z "$(find home ! -user nobody)"
-ok "batond does not stay root there" fails_with 'which the user nobody controls' "$batond" --config root.xml
-ok "nor does its shadow" fails_with 'which the user nobody controls' "$batond" --config root.xml --shadow
-ok "new writes no configuration there" fails_with 'would write there as root' "$baton" new --config "$state/new.xml"
+ok "batond refuses to run as root in the user's directory" fails_with 'which the user nobody controls' "$batond" --config root.xml
+ok "batond --shadow refuses that too" fails_with 'which the user nobody controls' "$batond" --config root.xml --shadow
+ok "baton new writes no configuration in the user's directory" fails_with 'would write there as root' "$baton" new --config "$state/new.xml"
 install -d -o nobody -m 700 "$state/setup"
-ok "init takes no record from the user" fails_with 'another user can change' "$baton" init demo --undo --yes --config setup.xml
+ok "baton init refuses a setup record that the user can change" fails_with 'another user can change' "$baton" init demo --undo --yes --config setup.xml
 
 # ---- Attacks ----
 
-# All that root might open in the state directory.
+# Every file that root might open in the state directory.
 files=(explored/demo.new explored/demo.json journal.db-wal journal.db-shm journal.db-journal api.crt refused-logins
     setup/lock setup/demo-init.json setup/demo-init.json.new tls/ca.pem tls/ca.key tls/ca.pem.new out)
 
@@ -90,7 +88,7 @@ prepare() {
 }
 symbolic_links() { for file in "${files[@]}"; do ln -s "$victim/$file" "$state/$file"; done; }
 hard_links() { for file in "${files[@]}"; do [ ! -e "$victim/$file" ] || ln "$victim/$file" "$state/$file"; done; }
-# A file that the administrator names may be a pipe by intention, so those are left out.
+# A file that the administrator names may deliberately be a pipe, so those files are left out.
 fifos() { for file in "${files[@]}"; do [[ $file == out || $file == tls/* ]] || mkfifo -m 666 "$state/$file"; done; }
 linked_folders() { for file in explored setup tls journal.db; do rm -r "${state:?}/$file" && ln -s "$victim/$file" "$state/"; done; }
 linked_state() { rm -r "$state" && ln -s "$victim" "$state"; }

@@ -1,8 +1,6 @@
 #!/bin/bash
-# What a real batond may, and what the programs may that it starts: batond gives up root and keeps
-# two network capabilities; hooks and the programs of a policy tell what they have and find.
-#
-#   privilege.sh BUILD_DIRECTORY
+# Tests the privileges of a real batond and of the programs that it starts. batond drops root and keeps two network
+# capabilities; hooks and policy programs record their own privileges for the test to check.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -11,19 +9,19 @@ skip() { echo "skipped: $*" && exit 77; }
 . "$(dirname "$0")/../../able" root jq
 # shellcheck source=tests/live/support/files-lab
 . "$(dirname "$0")/../support/files-lab"
-chmod 1777 "$work" # like /tmp: sockets of whoever it becomes
+chmod 1777 "$work" # like /tmp, so that any user can create sockets
 setpriv --reuid=nobody --regid=nogroup --clear-groups test -x "$work" -a -x "$build/core/programs/batond/batond" ||
     skip "nobody can't get to the build folder or the temporary one"
 passed=0
 
 pass() { passed=$((passed + 1)); }
 is_there() { [ -s "$work/nodes/$1" ]; }
-field() { sed -n "s/^$2:[[:space:]]*//p" "$1"; } # FILE NAME, of /proc/PID/status
-is() {                                            # WHAT FILE NAME VALUE
+field() { sed -n "s/^$2:[[:space:]]*//p" "$1"; } # FILE NAME: a field of /proc/PID/status
+is() {                                            # SUBJECT FILE NAME VALUE
     [ "$(field "$2" "$3")" = "$4" ] || fail "$1 has $3 $(field "$2" "$3"), not $4"
 }
 
-# What a program is, finds and can: into $work/nodes/$1.*
+# A program that records its privileges, environment and descriptors in files with the prefix $1.
 cat >"$work/tell" <<'END'
 #!/bin/sh
 to=$1
@@ -37,7 +35,7 @@ mv "$to.status" "$to.told"
 END
 chmod 755 "$work/tell"
 
-# fresh ELEMENT HOOKS-ATTRIBUTE: a hook that tells, and a policy whose start does.
+# fresh ELEMENT HOOKS_ATTRIBUTE: configures a hook and a policy start that both record their privileges.
 fresh() {
     stop_daemon
     fresh_nodes
@@ -54,20 +52,20 @@ fresh() {
     chmod 777 "$work/nodes"
 }
 
-# Start it with a secret in its environment and a file open, pause, and move the service.
-all_tell() {
+# Starts batond with a secret in its environment and an open file, then triggers the hook and the policy's start.
+collect_reports() {
     start_daemon daemon.log env PLANTED=in-the-environment BATON_LEAK=x bash -c 'exec 77</etc/passwd; exec "$@"' sh
     wait_for 30 owner_is server01 || fail "server01 is not adopted"
     cat "/proc/$daemon/status" >"$work/daemon.status"
-    ask pause files --reason test >/dev/null && wait_for 60 is_there hook.told || fail "no hook has told"
-    ask resume files --reason test >/dev/null && ask failover files --wait >/dev/null || fail "no planned move"
+    run_baton pause files --reason test >/dev/null && wait_for 60 is_there hook.told || fail "the hook has written no report"
+    run_baton resume files --reason test >/dev/null && run_baton failover files --wait >/dev/null || fail "no planned move"
     wait_for 20 owner_is server02 || fail "the service has not moved"
-    is_there policy.told || fail "no program of the policy has told"
+    is_there policy.told || fail "the policy's program has written no report"
 }
 
-is_clean() { # WHO: no descriptor but three, nothing of our environment
+is_clean() { # PROGRAM: has only three descriptors, and none of batond's environment
     local extra
-    extra=$(grep -vE '^[012] | /proc/[0-9]+(/fd)?$| /$' "$work/nodes/$1.descriptors") # find's own
+    extra=$(grep -vE '^[012] | /proc/[0-9]+(/fd)?$| /$' "$work/nodes/$1.descriptors") # except find's own
     [ -z "$extra" ] || fail "$1 has descriptors of batond: $extra"
     extra=$(grep -vE '^(PATH|HOME|LANG|TZ|USER|PWD|BATON_[A-Z_]+)=' "$work/nodes/$1.environment")
     [ -z "$extra" ] && ! grep -q PLANTED= "$work/nodes/$1.environment" && ! grep -q BATON_LEAK= "$work/nodes/$1.environment" ||
@@ -84,10 +82,10 @@ is_powerless() { # WHO [USER]
     is "$1" "$work/nodes/$1.told" Seccomp 2
 }
 
-gone_out() { ask status | grep -qF "$1"; } # WORDS
+status_has() { run_baton status | grep -qF "$1"; } # TEXT
 no_runner() { ! pgrep -u www-data -x baton-runner >/dev/null; }
 
-is_denied() { # WHO CALL: where it works for us, it does not there
+is_denied() { # PROGRAM CALL: the call must fail in the program if it works in this shell
     if [ "$2" = strace ]; then
         strace -o /dev/null true 2>/dev/null || return 0
     else
@@ -96,10 +94,10 @@ is_denied() { # WHO CALL: where it works for us, it does not there
     grep -q "not permitted" "$work/nodes/$1.$2" || fail "$1 can $2: $(cat "$work/nodes/$1.$2")"
 }
 
-# ---- From root to another user -----------------------------------------------------------------
+# ---- batond drops root -------------------------------------------------------------------------
 
 fresh '<daemon user="nobody"/>' ''
-all_tell
+collect_reports
 uid=$(id -u nobody)
 is batond "$work/daemon.status" Uid "$(printf '%s\t%s\t%s\t%s' "$uid" "$uid" "$uid" "$uid")"
 is batond "$work/daemon.status" Groups "$(id -G nobody) "
@@ -110,7 +108,7 @@ is batond "$work/daemon.status" NoNewPrivs 1
 is batond "$work/daemon.status" Seccomp 2
 [ "$(stat -c %U "/proc/$daemon/environ")" = root ] || fail "its memory can be read by its user, or dumped"
 grep -qE 'Max core file size +0 ' "/proc/$daemon/limits" || fail "it may leave a core dump"
-grep -qF 'runs as nobody' "$work/daemon.log" || fail "the log does not say as whom it runs"
+grep -qF 'runs as nobody' "$work/daemon.log" || fail "the log does not name batond's user"
 [ "$(stat -c %U "$work/state/journal.db")" = nobody ] || fail "the journal is not its own"
 pass
 for who in hook policy; do
@@ -120,40 +118,40 @@ for who in hook policy; do
     is_denied $who unshare
 done
 pass
-ask reload || fail "no reload as another user: $(ask reload 2>&1)"
+run_baton reload || fail "no reload as another user: $(run_baton reload 2>&1)"
 pass
 
-# ---- From root to two others: hooks and programs of policies can't read what is the daemon's -----
+# ---- Hooks and policy programs run as a third user, and can't read the daemon's files ------------
 
 printf 'settings' >"$work/only-daemon"
 chown nobody "$work/only-daemon" && chmod 600 "$work/only-daemon"
 fresh '<daemon user="nobody"/>' 'user="www-data"'
 export BATON_RUNNER=$build/core/programs/runner/baton-runner
-all_tell
+collect_reports
 for who in hook policy; do
     is_powerless $who www-data
     is_clean $who
     is_denied $who strace
     is_denied $who unshare
-    grep -qF "Permission denied" "$work/nodes/$who.read" || fail "$who reads what is the daemon's"
+    grep -qF "Permission denied" "$work/nodes/$who.read" || fail "$who can read the daemon's file"
 done
 pass
 runner=$(pgrep -o -u www-data -x baton-runner) || fail "there is no runner"
-ask reload || fail "no reload with a runner: $(ask reload 2>&1)"
+run_baton reload || fail "no reload with a runner: $(run_baton reload 2>&1)"
 sed -i 's,user="www-data",user="games",' "$work/baton.xml"
-! ask reload && grep -qF "<hooks user> has changed; that takes a restart" "$work/daemon.log" ||
-    fail "another user for hooks is not said to want a restart"
+! run_baton reload && grep -qF "<hooks user> has changed; this requires a restart" "$work/daemon.log" ||
+    fail "changing the hooks' user does not ask for a restart"
 kill -9 "$runner"
-wait_for 20 gone_out "restart batond" || fail "it is not said what to do without the runner: $(ask status)"
+wait_for 20 status_has "restart batond" || fail "it is not said what to do without the runner: $(run_baton status)"
 pass
 stop_daemon
 wait_for 20 no_runner || fail "the runner has outlived batond"
 pass
 
-# ---- Root stays root, its hooks do not -----------------------------------------------------------
+# ---- batond stays root, but its hooks do not -----------------------------------------------------
 
 fresh '' 'user="nobody"'
-all_tell
+collect_reports
 is batond "$work/daemon.status" Seccomp 2
 is batond "$work/daemon.status" NoNewPrivs 0
 grep -qF 'runs as root (user 0) with all rights of root' "$work/daemon.log" || fail "the log does not say that it is root"
@@ -164,7 +162,7 @@ is_denied hook strace
 is_denied policy strace
 pass
 
-# ---- What can't be ------------------------------------------------------------------------------
+# ---- A state directory that batond can't write --------------------------------------------------
 
 fresh '<daemon user="nobody"/>' ''
 mkdir "$work/state" && touch "$work/state/journal.db"

@@ -1,5 +1,5 @@
--- The service is a file, as in files.lua. Each step also tells an indiscreet server two secrets, and
--- repeats all that it hears; a probe logs in to a Windows node and does the same.
+-- A policy whose service is a file, as in files.lua. Each start and stop also sends two secrets to a server that echoes
+-- them, and logs the response; a probe logs in to a Windows node and reports the response too.
 
 local function exists(node, what)
     local path = ("%s/%s.%s"):format(param.directory, node.name, what)
@@ -7,8 +7,8 @@ local function exists(node, what)
     return result.ok, result.ok and "it is there" or "it is not there"
 end
 
-local function gossip(path)
-    local said = http {
+local function post_secrets(path)
+    local response = http {
         url = param.server .. path,
         method = "POST",
         ca_file = param.ca,
@@ -16,26 +16,26 @@ local function gossip(path)
         body = '{"password":"{{secret}}"}',
         body_secret = "body",
     }
-    return ("%s: %s"):format(said.detail, said.out)
+    return ("%s: %s"):format(response.detail, response.out)
 end
 
-local heard = "" -- by the last start or stop
+local last_responses = "" -- the responses in the last start or stop
 
 local function change(program, option)
     return function(node)
         local path = ("%s/%s.up"):format(param.directory, node.name)
         local result = exec { command = { program, option, path }, timeout = 5 }
-        heard = gossip "/fine" .. gossip "/bad"
-        log(heard)
-        return result.ok, heard
+        last_responses = post_secrets "/fine" .. post_secrets "/bad"
+        log(last_responses)
+        return result.ok, last_responses
     end
 end
 
 local function status(node)
-    return exists(node, "up") and "running" or "stopped", heard
+    return exists(node, "up") and "running" or "stopped", last_responses
 end
 
--- Peers need plain commands. The test's peer has no store, so it never starts the service.
+-- Peers need plain commands. The test's peer has no working etcd, so it never starts the service.
 local service = require("resource").new {
     kind = "test", name = "service", start = change("touch", "--"),
     stop = group.peers and { "true" } or change("rm", "-f"), status = group.peers and { "echo", "stopped:" } or status,

@@ -1,9 +1,7 @@
 #!/bin/bash
-# Secrets are planted wherever a configuration can have one, and used, mostly against a server that
-# repeats in its errors what it was told. None of them may be found in a log, the history, an answer
-# of the API or of a command, a command line, or the environment of any process.
-#
-#   secrets.sh BUILD_DIRECTORY
+# Plants a secret wherever a configuration can have one, and uses them, mostly against a server that echoes requests in
+# its errors. No secret may appear in a log, the history, the output of the API or of a command, a command line, or the
+# environment of any process.
 set -u
 
 build=$(cd "$1" && pwd) || exit 2
@@ -20,10 +18,10 @@ end_all() {
 }
 trap end_all EXIT
 
-# ---- What is planted --------------------------------------------------------------------------
+# ---- The planted secrets ----------------------------------------------------------------------
 
 mkdir "$work/secrets" "$work/api"
-plant() { # NAME: a file with a secret of its own
+plant() { # NAME: creates a file with a unique secret
     local word
     word=Planted-$1-$(od -An -N6 -tx1 /dev/urandom | tr -d ' \n')
     (umask 077 && echo "$word" >"$work/secrets/$1")
@@ -45,7 +43,7 @@ api=$(node -e 'const s = require("net").createServer().listen(0, "127.0.0.1", ()
 
 was_used() { grep -qF "Planted-$1-" "$work/seen"; }
 
-# ---- Who looks meanwhile: all command lines and environments, again and again -------------------
+# ---- A background scanner that searches all command lines and environments ----------------------
 
 cat >"$work/look" <<'END'
 #!/bin/bash
@@ -59,18 +57,18 @@ done
 END
 bash "$work/look" "$work" &
 helpers+=($!)
-# It finds what is there to be found.
+# Verify that the scanner finds a secret in an environment.
 canary=$(head -n 1 "$work/words")
 CANARY=$canary sleep 60 &
 helpers+=($!)
-wait_for 30 test -s "$work/found" || fail "nobody looks into environments"
+wait_for 30 test -s "$work/found" || fail "the scanner does not find a secret in an environment"
 kill "${helpers[-1]}"
 wait "${helpers[-1]}" 2>/dev/null
 sleep 0.5
 rm "$work/found"
 unset 'helpers[-1]'
 
-# ---- A daemon that uses them ---------------------------------------------------------------------
+# ---- A daemon that uses the secrets --------------------------------------------------------------
 
 hook() { # EVENT NAME SETTING…
     local event=$1 name=$2
@@ -107,8 +105,8 @@ XML
     chmod 644 "$work/baton.xml"
 }
 
-# All that the API, the command line and the journal have to say.
-ask_all() {
+# Collects the output of all API endpoints and informational commands.
+query_all() {
     local path args
     for path in $(curl -s --cacert "$work/state/api.crt" "https://localhost:$api/v1/openapi.json" |
         jq -r '.paths | to_entries[] | select(.value.get) | .key' | grep -v events | sed 's/{[a-z]*}/files/g'); do
@@ -123,7 +121,7 @@ ask_all() {
 }
 
 # The state directory has the daemon's own key, which is not planted.
-nothing_leaked() { # WHAT
+nothing_leaked() { # TITLE
     local leak
     leak=$(grep -raoFf "$work/words" "$work"/*.log "$work/state" "$work/answers" | sort | uniq -c)
     [ -z "$leak" ] || fail "$1: secrets are found in
@@ -132,7 +130,7 @@ $leak"
 $(sort -u "$work/found" | head)"
 }
 
-token() { # NAME ROLE: planted, too
+token() { # NAME ROLE FILE: the token counts as a planted secret
     BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" token add "$1" --role "$2" --json >"$work/secrets/token" || fail "no token"
     jq -r '.token' "$work/secrets/token" | tee -a "$work/words" | (umask 077 && sed 's/^/Authorization: Bearer /' >"$work/secrets/$3")
 }
@@ -145,17 +143,17 @@ start_daemon batond.log
 wait_for 60 owner_is server01 || fail "server01 is not adopted"
 token alice operator header
 sed 's/$/x/' "$work/secrets/header" >"$work/secrets/wrong"
-ask failover files --wait --reason test >/dev/null || fail "no planned move"
-ask pause files --reason test >/dev/null
-ask resume files --reason test >/dev/null
+run_baton failover files --wait --reason test >/dev/null || fail "no planned move"
+run_baton pause files --reason test >/dev/null
+run_baton resume files --reason test >/dev/null
 for name in bearer body webhook mail windows; do
     wait_for 20 was_used $name || fail "the secret $name was not used"
 done
-ask_all
+query_all
 nothing_leaked "one controller"
 pass
 
-# ---- Among peers: the store's password -----------------------------------------------------------
+# ---- Peer mode: the etcd password ----------------------------------------------------------------
 
 stop_daemon
 rm -rf "$work/state"
@@ -165,8 +163,8 @@ configure "  <peers self=\"server01\"><etcd ca=\"$work/cert.pem\" user=\"baton\"
     <node name="server02" address="127.0.0.1" priority="2"/>
 '
 start_daemon peers.log
-wait_for 60 was_used etcd || fail "the store's password was not used"
-wait_for 60 grep -q 'login refused: you said' "$work/peers.log" || fail "what the store said is not in the log"
+wait_for 60 was_used etcd || fail "the etcd password was not used"
+wait_for 60 grep -q 'login refused: you said' "$work/peers.log" || fail "etcd's error is not in the log"
 BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" history --json --limit 5000 >>"$work/answers"
 BATON_SOCKET=$work/control.sock "$build/tools/baton/baton" status --json >>"$work/answers"
 nothing_leaked "among peers"

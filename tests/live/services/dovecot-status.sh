@@ -1,8 +1,6 @@
 #!/bin/bash
-# Does Dovecot run? A Baton that is not root must not take one that runs for one that is stopped.
-# Something that is called dovecot stands in for it.
-#
-#   dovecot-status.sh BUILD_DIRECTORY
+# Tests Dovecot's status script: without root, it must not report a running Dovecot as stopped. A copy of sleep named
+# dovecot stands in for the server.
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" root
@@ -19,7 +17,7 @@ cp "$here/../../../lua/scripts/dovecot/status.sh" "$work/status"
 chmod -R go+rX "$work"
 chmod 755 "$work/bin/doveconf"
 
-says() { # WANTED WHAT [COMMAND…]: who asks
+expect_status() { # EXIT_CODE TITLE [WRAPPER…]
     local wanted=$1 what=$2 rc
     shift 2
     PATH="$work/bin:$PATH" "$@" sh "$work/status" any 2>/dev/null
@@ -33,21 +31,21 @@ says() { # WANTED WHAT [COMMAND…]: who asks
 }
 nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups --inh-caps=-all)
 
-says 3 "root: it never ran" env
+expect_status 3 "root: it never ran" env
 "$work/bin/dovecot" 600 &
 master=$!
 echo $master >"$work/run/master.pid"
-says 0 "root: it runs" env
-says 0 "another user: it runs" "${nobody[@]}"
+expect_status 0 "root: it runs" env
+expect_status 0 "another user: it runs" "${nobody[@]}"
 chmod 700 "$work/run"
-says 9 "another user who may not look" "${nobody[@]}"
+expect_status 9 "another user who can't read the PID file" "${nobody[@]}"
 chmod 755 "$work/run"
 kill $master
 wait $master 2>/dev/null
-says 3 "root: it has ended" env
-says 3 "another user: it has ended" "${nobody[@]}"
+expect_status 3 "root: it has ended" env
+expect_status 3 "another user: it has ended" "${nobody[@]}"
 echo $$ >"$work/run/master.pid"
-says 3 "another user: another program has its number" "${nobody[@]}"
+expect_status 3 "another user: another program has the PID" "${nobody[@]}"
 master=
 echo "$passed passed, $failed failed"
 [ $failed -eq 0 ]

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The stop of an init script only sends a signal, and the service writes on for a while. On a node with systemd, the
-# processes are in the unit that was generated for the script. No other server may start until they have ended.
+# An init script's stop only sends a signal, and the service keeps writing for a while. On a node with systemd, the
+# processes are in the unit that was generated for the script. No other server may start until they have exited.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"

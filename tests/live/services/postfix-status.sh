@@ -1,12 +1,12 @@
 #!/bin/bash
-# Does Postfix run? Asked by the script of lua/resources/postfix.lua, of a real one that is stopped, runs, and was
-# killed; and while somebody else asks, who has the master's lock meanwhile.
+# Tests the status script of lua/resources/postfix.lua against a real Postfix that is stopped, running or killed, and
+# while a concurrent status check holds the master's lock.
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces postfix flock lua5.4 ip
 here=$(cd "$(dirname "$0")" && pwd)
 [ -n "${BATON_POSTFIX_INSIDE:-}" ] || BATON_POSTFIX_INSIDE=1 exec unshare --net --pid --fork --kill-child --mount-proc "$0" "$@"
-ip link set lo up || exit 2 # Postfix wants an address
+ip link set lo up || exit 2 # Postfix needs a network address
 work=$(mktemp -d "${TMPDIR:-/tmp}/baton-postfix.XXXXXX") || exit 2
 trap 'postfix -c "$work/etc" abort >/dev/null 2>&1; rm -rf "$work"' EXIT
 passed=0 failed=0
@@ -18,7 +18,7 @@ printf '%s\n' "compatibility_level = 3.6" "queue_directory = $work/spool" "data_
     "maillog_file = $work/mail.log" "maillog_file_prefixes = $work" "inet_protocols = ipv4" >"$work/etc/main.cf"
 printf '%s\n' "qmgr unix n - n 300 1 qmgr" "postlog unix-dgram n - n - 1 postlogd" >"$work/etc/master.cf"
 
-# The script as the module has it.
+# Extract the script from the module.
 LUA_PATH=$(printf '%s?.lua;' "$here"/../../../lua/{,*/}) lua5.4 - "$work/status" <<'END' || exit 2
 function script_file(name) return io.open(package.path:match "^[^?]*" .. "scripts/" .. name):read "a" end
 package.loaded.commands = { new = function(lines) return lines end, quote = function(word) return word end }
@@ -28,7 +28,7 @@ out:write(require("postfix").instance { config = '"$1"' }.status)
 out:close()
 END
 
-says() { # WANTED WHAT
+expect_status() { # EXIT_CODE TITLE
     local rc
     sh "$work/status" "$work/etc" >"$work/said" 2>&1
     rc=$?
@@ -40,17 +40,17 @@ says() { # WANTED WHAT
     fi
 }
 
-says 3 "it never ran"
+expect_status 3 "it never ran"
 postfix -c "$work/etc" start >"$work/log" 2>&1 || { cat "$work/log" && exit 1; }
-says 0 "it runs"
+expect_status 0 "it runs"
 master=$(tr -cd 0-9 <"$work/spool/pid/master.pid")
 kill -9 "$master"
 while [ -d "/proc/$master" ]; do sleep 0.02; done
-says 3 "it was killed"
+expect_status 3 "it was killed"
 exec 7<"$work/spool/pid/master.pid"
 flock 7
-says 9 "it was killed, and somebody else asks at this moment"
+expect_status 9 "it was killed, and a concurrent check holds the lock"
 exec 7<&-
-says 3 "nobody else asks any more"
+expect_status 3 "the lock is released"
 echo "$passed passed, $failed failed"
 [ $failed -eq 0 ]

@@ -1,7 +1,7 @@
 #!/bin/bash
-# No probe looks like an attack. Four groups share two servers that have the distribution's sshd and a Postfix with
-# commonly recommended restrictions. After a reload, a restart and a drill, fail2ban's strictest filters find nothing
-# in the servers' logs. Where only an exemption helps, preflight names it.
+# No probe may look like an attack. Four groups share two servers that have the distribution's sshd and a Postfix with
+# commonly recommended restrictions. After a reload, a restart and a drill, fail2ban's strictest filters must find
+# nothing in the servers' logs. If a limit needs an exemption, preflight must name it.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 command -v fail2ban-regex >/dev/null || { echo "skipped: there is no fail2ban" && exit 77; }

@@ -1,5 +1,6 @@
 #!/bin/bash
-# batond with policies/smartermail-linux.lua: a planned move, and the loss of the service, the share and the power.
+# Tests batond with policies/smartermail-linux.lua: a planned move, and the loss of the service, the share and the
+# power.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -14,31 +15,31 @@ END
 lab_each log_systemctl || lab_broken "can't wrap systemctl"
 lab_guard "${LAB_QUICK[@]}" settle=15 fence=hook
 
-orders_are() { # SERVER VERBS: all that Baton has told its systemd to do
+operations_are() { # SERVER VERBS: the systemctl commands that Baton has run on the server
     lab_on "$1" sh -c 'journalctl --sync && journalctl -o cat -t from-baton' >"$LAB_DIR/systemctl.log" &&
         diff <(echo "$2") <(grep -oP 'systemctl \K(start|stop|restart|kill)' "$LAB_DIR/systemctl.log" | paste -sd ' ')
 }
 serves_alone() { serves "$1" && stopped "$2"; }
 
-check "what runs is adopted: server01 gets no order" orders_are server01 ""
-check "server02 gets no order" orders_are server02 ""
+check "the running service is adopted: server01 gets no operation" operations_are server01 ""
+check "server02 gets no operation" operations_are server02 ""
 
 check "a planned move" lab_baton failover --to server02 --wait
 check "server02 alone serves" serves_alone server02 server01
-check "server01's unit was stopped" orders_are server01 stop
-check "server02's was started" orders_are server02 start
+check "server01's unit was stopped" operations_are server01 stop
+check "server02's unit was started" operations_are server02 start
 require "server02 is Active" wait_for 30 lab_all_well server02
 
 lab_kill_service server02
 require "the service of server02 dies: server01 takes over" wait_for 60 lab_is_active server01
 check "server01 alone serves" serves_alone server01 server02
 
-# The probe of the share is for the server, not for the service: it moves where the share is.
+# The share probe rates the server, not the service, so the group moves to a server that has the share.
 require "server02 can take over" wait_for 60 lab_all_well server01
 lab_on server01 umount -l $LAB_SHARE
 require "the share of server01 is gone: server02 takes over" wait_for 60 lab_is_active server02
 check "server02 alone serves again" serves_alone server02 server01
-check "no probe that failed while a service was started counts against it" \
+check "probe failures during a start don't degrade the node" \
     not lab_log_has 'Active → Degraded: floating failed'
 mount_share server01
 

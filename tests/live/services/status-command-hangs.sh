@@ -1,6 +1,6 @@
 #!/bin/bash
-# The status command asks the service, as redis-cli ping does, and the service hangs. The node still answers, so Baton
-# must stop the service and move it without a fence.
+# The status command queries the service, like redis-cli ping, and the service hangs. The node is still reachable, so
+# Baton must stop the service and move it without a fence.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"

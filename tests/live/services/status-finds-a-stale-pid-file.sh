@@ -1,5 +1,5 @@
 #!/bin/bash
-# The pid file survives a power cut, so the status command exits with 1. That is a crash, and needs no person.
+# The PID file survives a power cut, so the status command exits with 1. Baton must treat that as a crash, and recover.
 # shellcheck source=tests/live/cases/common
 . "$(dirname "$0")/../cases/common"
 lab_enter systemd "$@"

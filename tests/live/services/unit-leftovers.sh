@@ -1,5 +1,6 @@
 #!/bin/bash
-# Units that systemd calls inactive while a part of the service still runs. None may be reported as stopped then.
+# Tests units that systemd reports as inactive while some of their processes still run. Baton must not report them as
+# stopped.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -12,10 +13,10 @@ write_unit() { printf '%s\n' "${@:2}" | lab_write server01 "/etc/systemd/system/
 # shellcheck disable=SC2086  # a list of files
 run_scripts() { on_server timeout 60 sh -c "$(cd "$LAB_ROOT/lua/scripts" && cat linux/cgroup.sh $1)" sh "${@:2}" 2>&1; }
 unit() { run_scripts "systemd/state.sh systemd/$1.sh" "$2"; }
-says_stopped() { "$@" | grep '^stopped'; }
+reports_stopped() { "$@" | grep '^stopped'; }
 is_left() { on_server pgrep -xf "sleep $1"; }
-is_seen() { is_left "$2" && not says_stopped unit status "$1"; }
-is_killed() { unit kill "$1" && wait_for 20 says_stopped unit status "$1" && not is_left "$2"; }
+is_seen() { is_left "$2" && not reports_stopped unit status "$1"; }
+is_killed() { unit kill "$1" && wait_for 20 reports_stopped unit status "$1" && not is_left "$2"; }
 
 SLOW=('[Service]' 'ExecStart=sleep %i' 'ExecStop=sleep 1000' TimeoutStopSec=1000)
 write_unit 'a\x2db@.service' '[Unit]' PartOf=escaped.target "${SLOW[@]}"
@@ -32,7 +33,7 @@ write_unit accept.socket '[Socket]' ListenStream=127.0.0.1:8090 Accept=yes
 write_unit accept@.service '[Service]' 'ExecStart=sleep 2006'
 write_unit left-over@.service '[Unit]' PartOf=left.target '[Service]' KillMode=process 'ExecStart=sh -c "sleep %i & wait"'
 write_unit left.target '[Unit]'
-# As with a container, the process is in another unit.
+# As with a container, the service's process runs in another unit.
 OUTSIDE=('[Service]' RemainAfterExit=yes 'ExecStart=systemd-run sh -c "exec sleep %i"')
 write_unit simple@.service "${OUTSIDE[@]}" 'ExecStop=sleep 1000'
 write_unit ignored@.service "${OUTSIDE[@]}" Type=oneshot 'ExecStop=-sleep 1000' TimeoutStopSec=1
@@ -44,20 +45,20 @@ on_server systemctl start "${UNITS[@]}" other.target left-over@2007 && on_server
     lab_broken "can't start and stop the units"
 
 check "a member with an escaped name is seen" is_seen escaped.target 2001
-check "and killed" is_killed escaped.target 2001
+check "a member with an escaped name is killed" is_killed escaped.target 2001
 check "a member with Requires= is seen" is_seen required 2002
 check "a member with StopWhenUnneeded= is seen" is_seen needs 2003
-check "and killed" is_killed needs 2003
-check "but not if another unit wants it" is_left 2004
+check "a member with StopWhenUnneeded= is killed" is_killed needs 2003
+check "a member that another unit wants is not killed" is_left 2004
 check "a target that leaves another target running is not stopped" is_seen outer.target 2005
 check "a connection of a socket is seen" is_seen accept.socket 2006
 unit kill simple@2008 >/dev/null
 wait_for 30 on_server systemctl is-failed simple@2008
 for when in before after; do
     check "$when a daemon-reload, a process of an inactive member is seen" is_seen left.target 2007
-    check "$when it, a killed ExecStop is no stop" is_seen simple@2008 2008
-    check "$when it, nor is one that timed out, although its errors are ignored" is_seen ignored@2009 2009
-    check "$when it, nor is a failed ExecStopPost" is_seen post@2010 2010
+    check "$when a daemon-reload, a killed ExecStop is no stop" is_seen simple@2008 2008
+    check "$when a daemon-reload, an ExecStop that timed out is no stop, although its errors are ignored" is_seen ignored@2009 2009
+    check "$when a daemon-reload, a failed ExecStopPost is no stop" is_seen post@2010 2010
     [ $when = after ] || on_server systemctl daemon-reload
 done
 
@@ -71,16 +72,16 @@ on_server systemctl start {upholds,binds,parts}.target && wait_for 30 is_left 20
     on_server sh -c 'cd /etc/systemd/system && rm removed.service masked.service && systemctl -q mask masked &&
         systemctl stop upholds.target binds.target' || lab_broken "can't change the units"
 check "a target that leaves a unit of Upholds= running is not stopped" is_seen upholds.target 2011
-check "nor one of BindsTo=" is_seen binds.target 2012
-check "a target with members that have lost their files stops" says_stopped unit stop parts.target
-check "with the member that was removed" not is_left 2013
-check "and the one that was masked" not is_left 2014
+check "a target that leaves a unit of BindsTo= running is not stopped" is_seen binds.target 2012
+check "a target with members that have lost their files stops" reports_stopped unit stop parts.target
+check "the member whose file was removed is stopped" not is_left 2013
+check "the masked member is stopped" not is_left 2014
 
-check "the output of a failed status command is not a status" not says_stopped \
+check "the output of a failed status command is not a status" not reports_stopped \
     run_scripts 'commands/unit.sh commands/status.sh' baton-own 'echo running: db; echo stopped: web; exit 1'
 
 write_unit baton-guardian.service '[Service]' User=baton ExecStart=true
-check "preflight asks for the right to kill the same members" test \
+check "preflight checks the right to kill the same members" test \
     "$(run_scripts 'systemd/state.sh preflight/may_kill.sh' escaped.target required)" = \
     ' escaped.target a\x2db@2001.service required.service requires@2002.service'
 
@@ -89,28 +90,28 @@ reports() { find_escapes "$1" "${@:3}" | grep -F "$2"; }
 write_unit wrapper.service '[Unit]' Wants=loose@2015.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStart=true
 write_unit mnt.mount '[Mount]' What=tmpfs Where=/mnt Type=tmpfs LazyUnmount=yes
 check "preflight finds a daemon that does not stop with its wrapper" reports wrapper 'starts loose@2015'
-check "unless it is a resource too" test -z "$(find_escapes wrapper '' loose@2015)"
-check "a resource that a requirement starts" reports loose@2015 'the requirement wrapper' '' '' wrapper
-check "a lazy unmount" reports mnt.mount LazyUnmount
-check "and a process outside the cgroup" reports simple@2008 'outside its cgroup'
-check "unless a port shows that process" test -z "$(find_escapes simple@2008 port)"
-check "members are no finding" test -z "$(find_escapes escaped.target)$(find_escapes required)"
+check "that daemon is not reported if it is a resource too" test -z "$(find_escapes wrapper '' loose@2015)"
+check "preflight finds a resource that a requirement starts" reports loose@2015 'the requirement wrapper' '' '' wrapper
+check "preflight finds a lazy unmount" reports mnt.mount LazyUnmount
+check "preflight finds a process outside the cgroup" reports simple@2008 'outside its cgroup'
+check "that process is not reported if a port reveals it" test -z "$(find_escapes simple@2008 port)"
+check "preflight does not report members" test -z "$(find_escapes escaped.target)$(find_escapes required)"
 
 write_unit real.service '[Service]' 'ExecStart=sleep 2016' '[Install]' Alias=nickname.service
 on_server systemctl -q enable --now real && unit status nickname >/dev/null || lab_broken "can't start the unit"
 check "preflight finds an alias" reports nickname 'name the unit real.service'
 on_server systemctl -q disable real
 check "a unit is still seen when its alias is gone" is_seen nickname 2016
-check "and stopped" says_stopped unit stop nickname
-check "with its process" not is_left 2016
+check "the unit is stopped by its former alias" reports_stopped unit stop nickname
+check "the unit's process has ended" not is_left 2016
 
 write_unit host.service '[Service]' Type=oneshot RemainAfterExit=yes ExecStop=false \
     'ExecStart=systemd-run --unit guest sh -c "exec sleep 2017"'
-on_server systemctl start host && wait_for 30 is_left 2017 && not says_stopped unit stop host &&
+on_server systemctl start host && wait_for 30 is_left 2017 && not reports_stopped unit stop host &&
     not on_server systemctl start host 2>/dev/null || lab_broken "the stop and the second start must fail"
 check "a failed start does not erase a failed stop" is_seen host 2017
 on_server systemctl reset-failed host
-check "a person does" says_stopped unit status host
+check "systemctl reset-failed erases a failed stop" reports_stopped unit status host
 
 write_unit app.service '[Unit]' Requires=records.service '[Service]' 'ExecStart=sleep 1000'
 check "preflight finds a dependency on a unit that is not enabled" reports app 'starts records.service'
@@ -130,7 +131,7 @@ check "a member with Requisite= is killed" is_killed base 2021
 write_unit pam.service '[Service]' User=root PAMName=login ExecStart=true
 write_unit refuses.service '[Unit]' RefuseManualStop=yes '[Service]' ExecStart=true
 check "preflight finds a unit that opens a login, also with a port" reports pam PAMName port
-check "and one that refuses a stop" reports refuses RefuseManualStop
+check "preflight finds a unit that refuses a stop" reports refuses RefuseManualStop
 
 listeners() { run_scripts linux/listeners.sh 8091 127.0.0.1 "$@"; }
 lab_write server01 /opt/prefork <<'END'
@@ -142,6 +143,6 @@ END
 on_server systemd-run -q -u prefork python3 /opt/prefork && wait_for 30 is_left 2019 &&
     listeners -p remember >/dev/null && on_server sh -c "kill $(is_left 2019)" && wait_for 30 is_left 2020 ||
     lab_broken "can't end the worker"
-check "a master that outlives its worker and its port is seen" not says_stopped listeners
+check "a master that outlives its worker and its port is seen" not reports_stopped listeners
 on_server systemctl stop prefork
-check "until it ends" says_stopped listeners
+check "the master counts as stopped when it has exited" reports_stopped listeners

@@ -17,6 +17,6 @@ END
 done
 lab_guard "${LAB_QUICK[@]}"
 
-move_says() { { lab_baton failover --wait 2>&1 || :; } | grep -F "$1"; }
-check "the move names the process that is left" move_says 'has closed port'
+move_prints() { { lab_baton failover --wait 2>&1 || :; } | grep -F "$1"; }
+check "the move names the process that is left" move_prints 'has closed port'
 check "the client is served when it has ended" wait_for 60 lab_served

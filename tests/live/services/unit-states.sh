@@ -1,5 +1,5 @@
 #!/bin/bash
-# What the scripts of the resource kinds report for units and services that are easy to misjudge, on a real systemd.
+# Tests the status that the resource scripts report for units and services that are easy to misjudge, on a real systemd.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter systemd "$@"
@@ -40,7 +40,7 @@ check "the stop of a timer ends its job" prints '^inactive' on_server systemctl 
 
 check "a failed ExecStop is noticed" prints '^failed' unit stop compose
 on_server sh -c 'systemctl start unstarted 2>/dev/null; systemctl daemon-reload'
-check "also after a daemon-reload" prints '^failed' unit stop compose
+check "a failed ExecStop is still noticed after a daemon-reload" prints '^failed' unit stop compose
 check "a failed start is no failed stop" prints '^stopped' unit status unstarted
 
 wait_for 30 prints '^[3-9]' on_server systemctl show --value -p NRestarts exporter
@@ -67,13 +67,13 @@ is_left() { on_server pgrep -xf "sleep $1"; }
 unprivileged 30 start.sh one 'env -i setsid -f sleep 1001; trap "" TERM; env -i setsid -f sleep 1002'
 unprivileged 30 start.sh other 'setsid -f sleep 1003'
 check "without root, a stop waits for a process that is left" not unprivileged 3 stop.sh one true
-check "it ends a process that obeys SIGTERM" not is_left 1001
-check "it does not kill" is_left 1002
+check "the stop ends a process that obeys SIGTERM" not is_left 1001
+check "the stop sends no SIGKILL" is_left 1002
 check "the kill succeeds" unprivileged 30 'kill.sh stop.sh' one true
 check "nothing is left then" not is_left 1002
 check "the process of another resource is left alone" is_left 1003
 
-# Java binds IPv4 addresses in this way.
+# Java binds IPv4 addresses as IPv4-mapped IPv6 addresses.
 write_unit java.socket '[Socket]' "ListenStream=[::ffff:$(lab_address server01)]:8080"
 write_unit java.service "${SERVICE[@]}"
 on_server systemctl start java.socket || lab_broken "can't listen"
@@ -83,7 +83,7 @@ check "also if the node is configured by name" prints ^running run_scripts linux
 check "a listener at another address is ignored" prints ^stopped run_scripts linux/listeners.sh 8080 192.0.2.1
 
 on_server sh -c "systemd-run -q --scope --unit session-99 python3 -m http.server -b $(lab_address server01) 8083 >/dev/null 2>&1 &"
-check "unless a person has started it" wait_for 60 prints ^running run_scripts linux/listeners.sh 8083 192.0.2.1
+check "a listener at another address counts if a login session has started it" wait_for 60 prints ^running run_scripts linux/listeners.sh 8083 192.0.2.1
 
 write_unit four.socket '[Socket]' "ListenStream=$(lab_address server01):8081" Service=job.service
 on_server sh -c 'systemctl start four.socket && ln -s /bin/false /usr/local/bin/ss' || lab_broken "can't break ss"
@@ -95,7 +95,7 @@ for port in 8080 8081 8082; do
 done
 on_server rm /usr/local/bin/ss
 
-# "systemctl soft-reboot" keeps /run and the ID of the boot.
+# "systemctl soft-reboot" keeps /run and the boot ID, so a stale proof of a stop can survive it.
 on_server sh -c 'mkdir /run/handover && : >/run/handover/stopped'
 check "the proof of an earlier shutdown is ignored" prints ^running run_scripts shutdown/status.sh handover
 run_scripts shutdown/prepare.sh handover true

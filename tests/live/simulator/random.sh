@@ -1,5 +1,5 @@
 #!/bin/bash
-# random.sh BUILD [SEED…]: as compare.sh, with one random scenario for each seed. Without SEED it takes twelve.
+# random.sh BUILD [SEED…]: like compare.sh, with one random scenario for each seed. The default is twelve random seeds.
 # shellcheck disable=SC2046  # one word for each seed
 [ $# -gt 1 ] || set -- "$1" $(shuf -i 1-1000000 -n 12)
 # shellcheck source=tests/live/simulator/common
@@ -8,8 +8,8 @@
 lab_enter systemd "$@"
 seed=$2 file=$LAB_DIR/random.lua
 
-# A scenario whose outcome depends on a race can't be compared, and one in which nothing happens is not worth it.
-# The last variant, 0, stays in the file.
+# Rejects a scenario whose outcome depends on a race (its timing variants disagree), or in which no step runs. The last
+# variant, 0, stays in the file.
 is_comparable() { # CANDIDATE
     local variant outcome first=''
     for variant in {8..0}; do

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The active node loses the file server, and nothing else. There is a fence, so the service moves. When the link is
-# back, no late write of the old server arrives.
+# The active node loses only its link to the file server. The group has a fence, so the service moves. No late write
+# from the old server may arrive when the link is back.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter kernel "$@"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The active node loses the file server, and nothing else. Without a fence the service can't move: status says that it
-# is down, and what a person has to do. When the link is back, the client is served again.
+# The active node loses only its link to the file server. Without a fence the service can't move: status must report it
+# as down, and say what the operator has to do. When the link is back, the client is served again.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter kernel "$@"
@@ -11,8 +11,8 @@ require "the client writes" wait_for 30 lab_client_writes
 lab_cut server01 files
 require "the client can't write" wait_for 10 not lab_client_writes
 require "status does not say that the service runs" wait_for 60 lab_headline_has DOWN
-asks_for_help() { lab_baton status | grep -E 'baton confirm-'; }
-require "status says what to do" wait_for 180 asks_for_help
+advises_confirmation() { lab_baton status | grep -E 'baton confirm-'; }
+require "status says what to do" wait_for 180 advises_confirmation
 check "server02 was not started" not lab_on server02 systemctl is-active records
 
 lab_reconnect

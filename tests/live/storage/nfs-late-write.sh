@@ -1,12 +1,13 @@
 #!/bin/bash
-# The active node loses the file server while its service writes. The process can't end, not even by SIGKILL, and systemd
-# gives up and calls the unit failed. A unit that still has a process is not stopped: without a fence or a person the
-# standby is not started, because the kernel delivers the old writes when the link is back.
+# The active node loses the file server while its service writes. The process survives even SIGKILL, so systemd gives up
+# and marks the unit as failed. A unit that still has a process is not stopped: without a fence or an operator's
+# confirmation the standby must not start, because the kernel delivers the old writes when the link is back.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter kernel "$@"
 lab_up records
-# The service stops answering while a write hangs, as Redis does. Most units get 90 s to stop, with the same end.
+# Like Redis, the service stops responding while a write hangs. The usual stop timeout of 90 s would give the same
+# result.
 printf '[Service]\nEnvironment=SERIAL=1\nTimeoutStopSec=3\n' |
     lab_write server01 /etc/systemd/system/records.service.d/test.conf &&
     lab_on server01 systemctl daemon-reload || lab_broken "can't change the unit"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# All machines lose power, and the file server comes back last, when the mounts of the servers have failed. The service
-# is not started on the empty mount point, and it starts without a person when the file server is back.
+# All machines lose power, and the file server boots last, after the servers' mounts have failed. The service must not
+# start on the empty mount point, and must start automatically when the file server is back.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter kernel "$@"
@@ -19,5 +19,5 @@ check "nothing was written to the mount points" lab_each is_empty
 lab_boot files
 is_mounted() { lab_on server01 findmnt "$LAB_SHARE" || lab_on server02 findmnt "$LAB_SHARE"; }
 require "a server mounts the share" wait_for 60 is_mounted
-# The grace period of NFS takes 90 s of this.
+# The NFS grace period takes 90 s of this timeout.
 require "the client writes again" wait_for 180 lab_client_writes

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The file server loses power for 90 s. No server is a better place, so nothing moves and nobody is fenced. Status
-# names the share, probes do not pile up, and the service is back after the grace period of NFS.
+# The file server loses power for 90 s. All nodes are equally affected, so nothing may move and no node may be fenced.
+# Status names the share, hung probes do not pile up, and the service recovers after the NFS grace period.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter kernel "$@"
@@ -14,13 +14,13 @@ disturbed() { lab_is_off server01 || lab_is_off server02 || lab_served_by server
 lab_power_off files
 require "status names the share" wait_for 60 lab_headline_has share
 require "status does not say that the service runs" wait_for 30 lab_headline_has DOWN
-# The first hung probes have made Baton open further logins, which it keeps.
+# Count only now: the first hung probes have made Baton open extra ssh sessions, which it keeps.
 declare -A before=([server01]=$(count_processes server01) [server02]=$(count_processes server02))
 require "nothing moves, and nobody is fenced" not wait_for 90 disturbed
-# A request that is under way has up to 11 processes. Those of hung probes would stay.
+# A running request has up to 11 processes. Processes of hung probes would accumulate beyond that.
 check "hung probes do not pile up" wait_for 10 lab_each has_few_more_processes
 
 lab_boot files
 require "the client writes again" wait_for 200 lab_client_writes
 check "server01 is still active" wait_for 60 lab_all_well server01
-check "and stays so" not wait_for 20 disturbed
+check "server01 stays active" not wait_for 20 disturbed

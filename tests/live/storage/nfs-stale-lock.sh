@@ -1,6 +1,6 @@
 #!/bin/bash
-# The active node loses power while its service holds a lock on NFS. The file server keeps the locks and delegations of
-# a dead client until its lease of 90 s has run out, so the next start has to wait. Baton lets that one start finish.
+# The active node loses power while its service holds a lock on NFS. The file server keeps a dead client's locks and
+# delegations until its 90 s lease expires, so the next start has to wait. Baton must let that start finish.
 # shellcheck source=tests/lab/lab
 . "$(dirname "$0")/../../lab/lab"
 lab_enter kernel "$@"

@@ -1,6 +1,5 @@
--- A policy for tests of the daemon itself: a "service" on a node is a file NODE.up in a
--- directory, its health a file NODE.ok. All of it runs on the controller. With dark="true" a node
--- with a file NODE.dark can't be reached.
+-- A policy for tests of the daemon itself. The service runs on a node if the file NODE.up exists, and is healthy if
+-- NODE.ok exists. All commands run on the controller. With dark="true", the file NODE.dark makes the node unreachable.
 
 local function path(node, what)
     return param.directory .. "/" .. node.name .. "." .. what
@@ -26,7 +25,7 @@ local function status(node)
     return up and "running" or up == false and "stopped" or nil, detail
 end
 
--- A test may hold a start up, to look at a move while it is under way.
+-- A start blocks while the file param.gate exists, so that a test can inspect a move in progress.
 local function start(node)
     local wait = 'while [ -e "$1" ]; do sleep 0.05; done; touch "$2"'
     return exec {
@@ -58,12 +57,30 @@ local service = require("resource").new {
     start_timeout = param.gate and 60 or 10, stop_timeout = 10,
 }
 
--- Peers refuse two groups without an address whose resources have the same names.
+-- Peers refuse two groups that have no address and the same resource names, so use the group's name.
 service.name = group.peers and group.name or service.name
+
+-- With volume="true", a second resource starts before the service. It runs on a node if the file NODE.volume exists.
+local volume = param.volume and require("resource").new {
+    kind = "test", name = "volume", sim_name = "service:volume", start_timeout = 10, stop_timeout = 10,
+    start = function(node)
+        return exec { command = { "touch", path(node, "volume") }, timeout = 5 }
+    end,
+    stop = function(node)
+        return exec { command = { "rm", "-f", path(node, "volume") }, timeout = 5 }
+    end,
+    status = function(node)
+        if is_dark(node) then
+            return nil, "no answer"
+        end
+        local up, detail = exists(node, "volume")
+        return up and "running" or up == false and "stopped" or nil, detail
+    end,
+}
 
 return policy {
     defaults = false,
-    resources = { service },
+    resources = volume and { volume, service } or { service },
     status_every = param.every or 0.05,
     probes = {
         health = probe.custom {

@@ -1,11 +1,11 @@
-/* Loaded into batond by LD_PRELOAD: it is killed as it makes its KILL_AT_WRITE-th write durable. */
+/* LD_PRELOAD library that kills batond at its KILL_AT_WRITE-th call of fsync() or fdatasync(). */
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static void one_more(void)
+static void count_sync_and_maybe_kill(void)
 {
     static atomic_int writes;
     const char *last = getenv("KILL_AT_WRITE");
@@ -17,12 +17,12 @@ static void one_more(void)
 
 int fsync(int fd)
 {
-    one_more();
+    count_sync_and_maybe_kill();
     return (int)syscall(SYS_fsync, fd);
 }
 
 int fdatasync(int fd)
 {
-    one_more();
+    count_sync_and_maybe_kill();
     return (int)syscall(SYS_fdatasync, fd);
 }

@@ -1,7 +1,6 @@
-/* For LD_PRELOAD: CLOCK_REALTIME is off by what a file says, in nanoseconds as text, like the
- * clock of a machine that somebody has set wrong. BATON_STEP_CLOCK names the file; without it, or
- * while it isn't there, the time is right. BATON_SLOWED is how many times slower than by itself
- * the program runs under some tool: its threads' processor time is counted so much less. */
+/* LD_PRELOAD library that shifts CLOCK_REALTIME. BATON_STEP_CLOCK names a file with the offset in
+ * nanoseconds, as text; without that file the clock is correct. BATON_SLOWED=N divides the threads'
+ * CPU time by N, for a program that runs N times slower under a tool such as valgrind. */
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +11,7 @@
 
 #include <fcntl.h>
 
-static int64_t offset_ns(void)
+static int64_t read_clock_offset_ns(void)
 {
     const char *path = getenv("BATON_STEP_CLOCK");
     char text[32] = "";
@@ -28,7 +27,7 @@ int clock_gettime(clockid_t clock, struct timespec *t)
 {
     int result = (int)syscall(SYS_clock_gettime, clock, t);
     if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) {
-        int64_t ns = (int64_t)t->tv_sec * 1000000000 + t->tv_nsec + offset_ns();
+        int64_t ns = (int64_t)t->tv_sec * 1000000000 + t->tv_nsec + read_clock_offset_ns();
         t->tv_sec = ns / 1000000000;
         t->tv_nsec = ns % 1000000000;
     }

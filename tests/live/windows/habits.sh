@@ -1,6 +1,6 @@
 #!/bin/bash
-# Windows with its real times and habits, and the shipped policy with its default settings.
-# One habit alone: part=NAME habits.sh BUILD_DIRECTORY
+# Tests the bundled policy with its default settings against realistic Windows timings and quirks.
+# To run a single part: part=NAME habits.sh BUILD_DIRECTORY
 # shellcheck disable=SC2317  # The parts are called by their names.
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
@@ -25,17 +25,17 @@ stop_pending() {
     ok "and a server serves again" wait_for 120 somebody_serves
 }
 
-# The pool needs 90 s for its stop here, as in every part.
+# The application pool needs 90 s to stop here, as in every part.
 ports_open_late() {
     guard
     change 'lab.delays.ports_open = 45'
-    ok "a move to a service whose ports open after 45 s" ask failover mail --wait
-    ok "ends with server02 serving" serves server02
-    ok "after one start" has_started_once
+    ok "a move to a service whose ports open after 45 s" run_baton failover mail --wait
+    ok "server02 serves after the move" serves server02
+    ok "the service was started only once" has_started_once
     ok "the pool was not awaited" is 'return lab.server01.pools.SmarterMail' Stopping
     change 'lab.delays.ports_open = 5'
     ok "server01 is a standby while its pool stops" wait_for 60 is_guarded server02
-    ok "and can take the service back" ask failback mail --wait
+    ok "and can take the service back" run_baton failback mail --wait
 }
 
 host_name() {
@@ -44,11 +44,11 @@ host_name() {
     guard
     preflight
     ok "preflight runs the web probe" found fail probes server01 "web: HTTP status 404"
-    ok "and names the setting" found fail iis server01 '<set name="web_host" value="mail.example.org"/>'
+    ok "preflight names the setting web_host" found fail iis server01 '<set name="web_host" value="mail.example.org"/>'
     ok "batond sees the probe fail" wait_for 60 has_event 'text="web unknown → fail'
     scripts=$(lua 'return lab.server01.scripts')
-    ok "it goes on for many rounds" wait_for 180 is "return lab.server01.scripts > $scripts + 20" true
-    ok "and leaves the healthy server alone" changes_are ""
+    ok "batond keeps probing for many rounds" wait_for 180 is "return lab.server01.scripts > $scripts + 20" true
+    ok "batond leaves the healthy server alone" changes_are ""
     hosts_configure web_host=mail.example.org
     preflight
     ok "with that setting preflight passes" all_pass
@@ -63,7 +63,7 @@ recovery_action() {
     change 'lab.crash(lab.server01, "MailService")'
     ok "after the second crash server02 serves" wait_for 120 serves server02
     ok "the time of the recovery action passes" wait_for 90 is 'return lab.server01.services.MailService.restart_at' nil
-    ok "without a start" is 'return lab.server01.services.MailService.status' Stopped
+    ok "Windows has not restarted the service on server01" is 'return lab.server01.services.MailService.status' Stopped
 }
 
 reboot() {
@@ -72,13 +72,13 @@ reboot() {
     require "the active server reboots" wait_for 200 is 'return lab.server01.faults.down' nil
     ok "a server serves soon afterwards" wait_for 60 somebody_serves
     ok "and stays active" wait_for 90 is_guarded "$(lua 'return lab.running()')"
-    ok "after one start" has_started_once
+    ok "the service was started only once" has_started_once
 }
 
 slow_stop() {
     guard
     change 'lab.delays.stop = 75'
-    ok "baton failover --wait outlasts a stop of 75 s" ask failover mail --wait
+    ok "baton failover --wait outlasts a stop of 75 s" run_baton failover mail --wait
     ok "server02 serves" serves server02
     ok "nothing was killed" not has_changed killed
 }
@@ -87,10 +87,10 @@ dead_peer() {
     guard
     change 'lab.delays.rpc_timeout = 3600 lab.power_off(lab.server01)'
     require "a dead server blocks the failover" wait_for 180 status_is '.blocked | tostring | test("unconfirmed")'
-    ask confirm-stopped mail server01 --reason test >/dev/null
-    ok "no NLB cmdlet on server02 waits for it" wait_for 120 serves server02
+    run_baton confirm-stopped mail server01 --reason test >/dev/null
+    ok "no NLB cmdlet on server02 waits for the dead server" wait_for 120 serves server02
     preflight
-    ok "nor does one of preflight" found ok nlb-rules server02
+    ok "no NLB cmdlet of preflight waits for the dead server" found ok nlb-rules server02
 }
 
 $part

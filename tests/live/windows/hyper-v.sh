@@ -4,21 +4,21 @@
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
 
-is_ready() { # SERVER: it serves, and the other one could take over
+is_ready() { # SERVER: it is active, and the other node is a standby
     status_is ".active_node == \"$1\" and .move == null and ([.nodes[].state] | sort) == [\"Active\", \"Standby\"] and
         any(.nodes[] | select(.owns_group) | .probes[]; .name == \"service\" and .status == \"ok\")"
 }
-powered_and_started() { # LIST: of virtual machines and services, in their order
+powered_and_started() { # LIST: the expected sequence of VM power changes and service starts
     lua 'local list = {}
         for _, line in ipairs(lab.log) do list[#list + 1] = line:match ": vm " and line or line:match ".* Running$" end
         return table.concat(list, "; ")' | tee /dev/stderr | grep -qxF -- "$1"
 }
-preflight_says() { # OUTCOME TEXT: of the fence of server01
+preflight_reports() { # OUTCOME TEXT: for the fence check of server01
     baton preflight --json --config "$work/baton.xml" | jq '.groups[0].checks[] | select(.name == "fence-1" and .node == "server01")' |
         tee /dev/stderr | jq -es --arg outcome "$1" --arg text "$2" 'any((.outcome == "ok") == ($outcome == "ok") and (.detail | contains($text)))'
 }
 
-# configure SECRET [FENCE]: server01 is a virtual machine of its own name, and the name of server02 needs quotes.
+# configure SECRET [FENCE]: writes baton.xml. server01's VM has the node's name; server02's VM name needs quoting.
 configure() {
     cat >"$work/baton.xml" <<END
 <baton>
@@ -60,37 +60,37 @@ require "an unknown setting" is_refused '<set name="name" value="x"/>' 'must be 
 require "one virtual machine for both" is_refused '<set name="host" value="hv01"/><set name="vm" value="x"/>' 'are both the virtual machine'
 
 configure windows
-require "preflight without batond" preflight_says ok "the power is on"
+require "preflight without batond" preflight_reports ok "the power is on"
 lua 'lab.one.state = "Off"' >/dev/null
-require "... finds a virtual machine that is not the node" preflight_says failed "another machine"
+require "... finds a virtual machine that is not the node" preflight_reports failed "another machine"
 lua 'lab.one.state = "Running"' >/dev/null
 
 configure wrong
 start_batond
-require "batond takes charge" wait_for 60 is_ready server01
-require "preflight with batond finds a wrong password" preflight_says failed "hv01: the account baton is refused"
+require "batond adopts the service" wait_for 60 is_ready server01
+require "preflight with batond finds a wrong password" preflight_reports failed "hv01: the account baton is refused"
 
-# ---- server01 is saved, and nothing but Off is proof ----------------------------------------------
+# ---- server01's VM is Saved; only the state Off proves a fence ------------------------------------
 
-fence_has_said() { grep -F 'not proven off' "$work/batond.log" | grep -F -- "$1"; }
+fence_has_logged() { grep -F 'not proven off' "$work/batond.log" | grep -F -- "$1"; }
 is_blocked_by() { # TEXT
-    wait_for 60 fence_has_said "$1" && wait_for 30 status_is '.blocked | tostring | test("unconfirmed")' && powered_and_started ''
+    wait_for 60 fence_has_logged "$1" && wait_for 30 status_is '.blocked | tostring | test("unconfirmed")' && powered_and_started ''
 }
-retry_with() { lua "$1" >/dev/null && ask resume mail >/dev/null; }
+retry_with() { lua "$1" >/dev/null && run_baton resume mail >/dev/null; }
 
 lua 'lab.log, lab.one.state, lab.server01.faults.down = {}, "Saved", true' >/dev/null
-require "a wrong password" is_blocked_by "the account baton is refused"
+require "a wrong password blocks the failover" is_blocked_by "the account baton is refused"
 lua 'lab.hv01.vms = {}' >/dev/null
 configure windows
-require "a reload corrects it" ask reload
+require "a reload corrects it" run_baton reload
 retry_with ''
-require "an unknown virtual machine" is_blocked_by "no virtual machine named 'server01'"
+require "an unknown virtual machine blocks the failover" is_blocked_by "no virtual machine named 'server01'"
 retry_with 'lab.hv01.vms = { { name = "server01", state = "Off" }, lab.one }'
-require "two of that name" is_blocked_by "several virtual machines named 'server01'"
+require "two virtual machines of the same name block the failover" is_blocked_by "several virtual machines named 'server01'"
 retry_with 'lab.hv01.vms = { { name = "server01", state = "Off", replication = "Replica" } }'
-require "a replica" is_blocked_by "only a replica"
+require "a replica blocks the failover" is_blocked_by "only a replica"
 retry_with 'lab.hv01.vms, lab.hv01.faults["remove-vmsavedstate"] = { lab.one }, "denied"'
-require "a saved state that stays" is_blocked_by "Access is denied"
+require "a saved state that can't be deleted blocks the failover" is_blocked_by "Access is denied"
 retry_with 'lab.hv01.faults = {}'
 require "the saved state is deleted, and server01 returns as the standby" wait_for 60 is_ready server02
 require "... in this order" powered_and_started "hv01: vm SERVER01 Off; server02: service MailService Running; hv01: vm SERVER01 Running"
@@ -100,7 +100,7 @@ require "... in this order" powered_and_started "hv01: vm SERVER01 Off; server02
 lua 'lab.log, lab.server02.faults.down = {}, true' >/dev/null
 require "server01 takes over, and server02 returns" wait_for 60 is_ready server01
 require "... in this order" powered_and_started "hv02: vm Bob's [2]* Off; server01: service MailService Running; hv02: vm Bob's [2]* Running"
-require "preflight with batond" preflight_says ok "the power is on"
+require "preflight with batond" preflight_reports ok "the power is on"
 
 stop_batond
 require "no shell is left on a host" test "$(lua 'return lab.counts "hv01" .. "; " .. lab.counts "hv02"')" = \

@@ -1,7 +1,7 @@
 #!/bin/bash
-# A SmarterMail whose settings are JSON. Its pair can be ready, a person turns failover on, and nothing on the share is
-# replaced by something older. The name and the members of failoverConfig.json are assumed, so all this must also work
-# without that file.
+# Tests a SmarterMail version with JSON settings: the pair can pass preflight, the administrator enables failover
+# manually, and nothing on the share is replaced by older data. The name and keys of failoverConfig.json are
+# assumptions, so everything must also work without that file.
 # shellcheck disable=SC2317  # The parts are called by their names.
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
@@ -27,30 +27,30 @@ change 'lab.hurry() lab.open_ports()
             [ [[C:\SmarterMail\Domains\a.test\1.grp]] ] = "old mail" })
     end'
 
-# With --yes, a run that has stopped for a person goes on the next time.
+# With --yes, the next run treats the pending manual step as done.
 run() { baton "$1" mail --config "$work/baton.xml" --yes "${@:2}" </dev/null >"$work/last" 2>&1; }
-stops_with() { not run "$1" "${@:3}" && says "$2"; } # COMMAND TEXT [OPTION]
-runs_until() { for _ in 1 2 3 4 5 6; do run "$1"; says "$2" >/dev/null && return; done; says "$2"; } # COMMAND TEXT
+stops_with() { not run "$1" "${@:3}" && printed "$2"; } # COMMAND TEXT [OPTION]
+runs_until() { for _ in 1 2 3 4 5 6; do run "$1"; printed "$2" >/dev/null && return; done; printed "$2"; } # COMMAND TEXT
 has_no_xml() { is 'return at(P .. [[\failoverConfig.xml]])' nil; }
 
 in_use() {
     change 'live = domains(S):gsub("^{", [[{"new.test": {}, ]]) fill { [S .. [[\Service\Settings\domains.json]] ] = live }'
     preflight
     ok "a pair whose failover settings can't be read passes" all_pass
-    ok "and is told so" found ok failover-config server01 "not documented"
-    ok "init refuses settings that it did not bring" stops_with init 'Baton did not bring \\NAS01\SmarterMail\Service\Settings\domains.json there'
-    ok "so does migrate" stops_with migrate "Baton did not bring"
+    ok "preflight says that the settings are undocumented" found ok failover-config server01 "not documented"
+    ok "init refuses settings on the share that it did not copy" stops_with init 'Baton did not copy \\NAS01\SmarterMail\Service\Settings\domains.json to the share'
+    ok "migrate refuses them too" stops_with migrate "Baton did not copy"
     change 'set_failover(false)'
     preflight
-    ok "settings that it can read are checked" found fail failover-config server01 "IsEnabled false → True"
+    ok "readable settings are checked" found fail failover-config server01 "IsEnabled false → True"
     change 'set_failover(true) local path = P .. [[\Settings\failoverConfig.json]]
         fill { [path] = (at(path):gsub([[\\Service\\Settings]], "")) }'
     preflight
-    ok "and so is the folder on the share" found fail failover-config server01 'SmarterMail → \\NAS01\SmarterMail\Service'
+    ok "the folder on the share is checked" found fail failover-config server01 'SmarterMail → \\NAS01\SmarterMail\Service'
     change 'set_failover(true)'
     hosts_configure 'failover_file=C:\Program Files (x86)\SmarterTools\SmarterMail\Service\Settings\failoverConfig.json'
     preflight
-    ok "failover_file may name them" all_pass
+    ok "failover_file may name the settings file" all_pass
     ok "init finds the share in use" runs_until init "Now let batond guard"
     ok "the settings in use are still there" is 'return at(S .. [[\Service\Settings\domains.json]]) == live' true
     ok "no server was touched" changes_are ""
@@ -62,25 +62,25 @@ migration() {
     ok "newer mail on the share is not replaced" stops_with migrate '\\NAS01\SmarterMail\Domains\a.test\1.grp is newer'
     change 'share.files = {}'
     ok "the administrator is told before anything changes" stops_with migrate "You will be asked to turn failover on by hand"
-    ok "and is asked after the last copy" runs_until migrate "On each server, turn failover on"
+    ok "the administrator is prompted after the last copy" runs_until migrate "On each server, turn failover on"
     ok "meanwhile SmarterMail stays stopped" is 'return lab.server01.services.MailService.status' Stopped
-    ok "which is said" says "it stays STOPPED"
+    ok "the output says that SmarterMail stays stopped" printed "SmarterMail stays STOPPED until you have turned"
     ok "settings that are still off are found" stops_with migrate "IsEnabled false → True"
     ok "and it still stays stopped" is 'return lab.server01.services.MailService.status' Stopped
     change 'set_failover(true)'
-    ok "then it goes on to the end" runs_until migrate "Now let batond guard"
+    ok "with failover enabled, migrate completes" runs_until migrate "Now let batond guard"
     ok "the paths are rewritten" is 'return at(S .. [[\Service\Settings\domains.json]]) == domains(S)' true
     preflight
     ok "preflight passes" all_pass
     change 'fill { [S .. [[\Domains\a.test\2.grp]] ] = "new mail" }'
-    ok "an undo asks for the switch first" stops_with migrate "turn failover off" --undo
+    ok "an undo first asks to turn failover off" stops_with migrate "turn failover off" --undo
     change 'set_failover(false) lab.server01.denied[ [[c:\smartermail\domains\a.test\2.grp]] ] = true
         settings = at(P .. [[\Settings\failoverConfig.json]]):gsub("server01", "changed")
         fill { [P .. [[\Settings\failoverConfig.json]] ] = settings }'
-    ok "a copy back that fails is said" stops_with migrate "stays STOPPED" --undo
+    ok "a failed copy back is reported" stops_with migrate "stays STOPPED" --undo
     ok "and nothing starts from the half-restored disk" is 'return lab.server01.services.MailService.status' Stopped
     change 'lab.server01.denied = {}'
-    ok "and then brings the mail back" run migrate --undo || cat "$work/last"
+    ok "the next undo copies the mail back" run migrate --undo || cat "$work/last"
     ok "the failover settings are the administrator's" is 'return at(P .. [[\Settings\failoverConfig.json]]) == settings' true
     ok "all the mail is back" is 'return at [[C:\SmarterMail\Domains\a.test\2.grp]]' "new mail"
     ok "server01 serves" serves server01
@@ -89,14 +89,14 @@ migration() {
 
 unknown_format() {
     change 'fill { [P .. [[\mailconfig.xml]] ] = "<left-by-an-upgrade/>" }'
-    ok "migrate asks for the switch" runs_until migrate "On each server, turn failover on"
+    ok "migrate asks to turn failover on" runs_until migrate "On each server, turn failover on"
     change 'fill { [ [[C:\SmarterMail\Domains\a.test\late.grp]] ] = "SmarterMail was started too early" }'
     ok "mail that came to the old disk meanwhile is found" stops_with migrate 'SmarterMail has written to C:\SmarterMail'
     change 'share.files[(S .. [[\Service\.baton-in-use]]):lower()] = nil'
-    ok "after the advice it goes on to the end" runs_until migrate "Now let batond guard"
-    ok "with that mail" is 'return at(S .. [[\Domains\a.test\late.grp]]) ~= nil' true
+    ok "after the advised step, migrate completes" runs_until migrate "Now let batond guard"
+    ok "the share has the late mail" is 'return at(S .. [[\Domains\a.test\late.grp]]) ~= nil' true
     ok "server01 serves" serves server01
-    ok "an undo says that it can't know the switch" stops_with migrate "can't see whether this version uses the share" --undo
+    ok "an undo says that it can't read the failover setting" stops_with migrate "can't see whether this version uses the share" --undo
     change 'share.files[(S .. [[\Service\.baton-in-use]]):lower()] = nil
         fill { [S .. [[\Service\Settings\domains.json]] ] = "{}" }'
     ok "settings that have changed on the share are not replaced" stops_with init 'domains.json is newer'
@@ -104,10 +104,10 @@ unknown_format() {
 
 given_up() {
     change 'set_failover(false)'
-    ok "migrate asks for the switch" runs_until migrate "On each server, turn failover on"
+    ok "migrate asks to turn failover on" runs_until migrate "On each server, turn failover on"
     change 'lab.server01.services.MailService.status = "Running"
         fill { [ [[C:\SmarterMail\Domains\a.test\2.grp]] ] = "mail of the next day" }'
-    ok "an undo does not bring the unused share over newer mail" stops_with migrate "so nothing is brought back" --undo
+    ok "an undo does not overwrite newer mail from the unused share" stops_with migrate "so nothing is copied back" --undo
     ok "that mail is still there" is 'return at [[C:\SmarterMail\Domains\a.test\2.grp]]' "mail of the next day"
     change 'set_failover(true)'
     ok "a service that may have its old settings is found" runs_until migrate "may have read its old settings"

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Who answers for the address of an NLB cluster? Asked by the probe of lua/resources/nlb.lua, of a real table of neighbours.
+# Tests the address probe of lua/resources/nlb.lua against a real neighbour table: which MAC address has the cluster's
+# IP?
 set -u
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" namespaces lua5.4 ip
@@ -27,12 +28,12 @@ end
 
 local run, passed, failed = require("nlb").address_probe { every = 5 }, 0, 0
 for _, case in ipairs {
-    { false, true, "no other machine is seen with 10.9.0.100" },
-    { "52:54:00:00:00:01", true, "no other machine is seen with 10.9.0.100" }, -- it may be a router's
+    { false, true, "no other machine is seen with the address 10.9.0.100" },
+    { "52:54:00:00:00:01", true, "no other machine is seen with the address 10.9.0.100" }, -- it may be a router's
     { "02:bf:0a:09:00:64", true, "the cluster answers for 10.9.0.100" },
     { "03:bf:0a:09:00:64", true, "the cluster answers for 10.9.0.100" },
     { "01:00:5e:7f:00:64", true, "the cluster answers for 10.9.0.100" },
-    { "52:54:00:00:00:02", false, "52:54:00:00:00:02 has 10.9.0.100, too: remove the address there" },
+    { "52:54:00:00:00:02", false, "52:54:00:00:00:02 also has the address 10.9.0.100: remove it from that machine" },
     { "02:bf:0a:09:00:64", true, "the cluster answers for 10.9.0.100" },
 } do
     local mac, wanted, words = table.unpack(case)

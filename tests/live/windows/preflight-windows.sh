@@ -1,18 +1,18 @@
 #!/bin/bash
-# baton preflight and baton cluster on two modelled Windows hosts with policies/smartermail-nlb.lua: each
-# check once as it should be, and once not.
+# Tests baton preflight on two modelled Windows hosts with policies/smartermail-nlb.lua. Each check is made to pass once
+# and to fail once.
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
 hosts_start && hosts_as_documented && hosts_configure && change 'lab.hurry() lab.open_ports()' || exit 1
 
-red() { # NAME NODE DETAIL: so, with words and advice
+red() { # NAME NODE DETAIL: the check fails, and has advice
     found fail "$1" "$2" "$3" && [ -n "$(jq -r --arg name "$1" '.groups[0].checks[] |
         select(.name == $name and .outcome == "fail") | .advice // ""' "$work/result.json")" ]
 }
 
-# ---- As it should be -----------------------------------------------------------------------
+# ---- A correct setup -----------------------------------------------------------------------
 preflight
-for name in ways reached clock share nlb-state nlb-mode nlb-address nlb-rules nlb-initial nlb-priority autostart account \
+for name in login reached clock share nlb-state nlb-mode nlb-address nlb-rules nlb-initial nlb-priority autostart account \
     remoting iis ports failover-config nlb-mask nlb-ports recovery edition probes; do
     ok "$name on server01" found ok $name server01
     ok "$name on server02" found ok $name server02
@@ -20,22 +20,22 @@ done
 for name in servers addresses share-same fence licence failover-same paths version; do
     ok "$name" found ok $name ""
 done
-ok "it begins with the way in" [ "$(jq -r '.groups[0].checks[0].name' "$work/result.json")" = ways ]
-ok "and says how" found ok reached server01 'by NTLM, encrypted, on port '"$port"'; as SERVER01\baton; PowerShell 7.'
-ok "nothing of Baton's stays on the share" [ "$(lua 'local n = {} for name in pairs(lab.shares["\\\\NAS01\\SmarterMail"].files) do
+ok "the login check comes first" [ "$(jq -r '.groups[0].checks[0].name' "$work/result.json")" = login ]
+ok "preflight describes the login method" found ok reached server01 'by NTLM, encrypted, on port '"$port"'; as SERVER01\baton; PowerShell 7.'
+ok "no file of Baton stays on the share" [ "$(lua 'local n = {} for name in pairs(lab.shares["\\\\NAS01\\SmarterMail"].files) do
     if name:find "baton" then n[#n + 1] = name end end return table.concat(n, " ")')" = "" ]
 ok "nothing of the hosts was changed" [ "$(lua 'local n = {} for _, l in ipairs(lab.log) do
     if not l:find "powershell" then n[#n + 1] = l end end return table.concat(n, "; ")')" = "" ]
 
-# ---- What a host does not say ----------------------------------------------------------------
-# A property that a real host lacks is empty, without an error. Then its check can't say, and names it.
+# ---- Missing properties ----------------------------------------------------------------------
+# A property that a real host lacks is empty, without an error. The check must then be unknown, and name the property.
 lacks() { # CLASS:PROPERTY:CHECK…
     local one class property name
     for one; do change "lab.lacks['$(sed 's/:[^:]*$//; s/:/: /' <<<"$one")'] = true"; done
     preflight
     for one; do
         IFS=: read -r class property name <<<"$one"
-        ok "$class without $property" found unknown "$name" server01 "the host has no $property of "
+        ok "$class without $property" found unknown "$name" server01 "Windows reports no $property of "
     done
     change 'for key in pairs(lab.lacks) do lab.lacks[key] = nil end'
 }
@@ -45,7 +45,7 @@ lacks "an NLB node:InitialHostState:nlb-initial" "an NLB node:HostPriority:nlb-p
 lacks "an NLB node:State:nlb-state" "an NLB port rule:StartPort:nlb-ports" "an access rule:FileSystemRights:account" \
     "a web site:applicationPool:iis" "a service:State:ports"
 
-# ---- Names of one's own ------------------------------------------------------------------------
+# ---- Custom node and interface names -----------------------------------------------------------
 cp "$work/baton.xml" "$work/own.xml"
 sed -i 's/"server01"/"primary"/; s/"server02"/"standby"/' "$work/baton.xml"
 change 'lab.server01.nlb.interface, lab.server02.nlb.interface = "Ethernet0", "LAN"'
@@ -57,7 +57,7 @@ ok "a wrong interface is corrected" red nlb-state server02 '<set name="interface
 change 'lab.server01.nlb.interface, lab.server02.nlb.interface = "WAN", "WAN"'
 mv "$work/own.xml" "$work/baton.xml"
 
-# ---- The states of an NLB node, in any language and by any numbers ---------------------------
+# ---- NLB node states, in any language and with any numeric values ----------------------------
 for host in 'language = "de"' 'nlb.own_numbers = true'; do
     lua "lab.server02.$host" >/dev/null
     for state in 'Stopped ok is stopped' 'Started ok is started' 'Suspended ok Resume-NlbClusterNode' \
@@ -71,16 +71,16 @@ done
 lua 'lab.server02.language, lab.server02.nlb.own_numbers, lab.server02.nlb.state = nil, nil, "Stopped"
     lab.server02.nlb.name = "SERVER02.Example.org"' >/dev/null
 
-# ---- A report for those who have no such server ------------------------------------------------
+# ---- The anonymised support report -------------------------------------------------------------
 ok "a report is written" "$build/tools/baton/baton" support "$work/report.txt" --config "$work/baton.xml"
-for words in 'baton 0.' 'PowerShell 7.' "Get-NlbClusterNode @cluster" 'computer node2.zone1.example' 'mode MULTICAST' 'rule 0-65535 Single'; do
-    ok "it has $words" grep -qF "$words" "$work/report.txt"
+for words in 'baton 1.' 'PowerShell 7.' "Get-NlbClusterNode @cluster" 'computer node2.zone1.example' 'mode MULTICAST' 'rule 0-65535 Single'; do
+    ok "the report has $words" grep -qF "$words" "$work/report.txt"
 done
 ok "and no name, address, secret or content of a file" \
     bash -c '! grep -iE "server0|nas01|example[\\.][a-z]|127\.0|d\.test|ss.w|are \\$|PD94bWw|PGQ\+" "$0"' "$work/report.txt"
 lua 'lab.server02.nlb.name = "server02.example.org"' >/dev/null
 
-# The same group, by what SmarterMail says of itself.
+# The same group, configured from SmarterMail's failoverConfig.xml.
 cp "$work/baton.xml" "$work/own.xml"
 lua 'return lab.file(lab.server01, [[C:\Program Files (x86)\SmarterTools\SmarterMail\Service\failoverConfig.xml]])' \
     >"$work/failoverConfig.xml"
@@ -93,39 +93,39 @@ for name in failover-config share; do ok "$name, by failoverConfig.xml" found ok
 ok "paths, by failoverConfig.xml" found ok paths ""
 mv "$work/own.xml" "$work/baton.xml"
 
-# One path, written otherwise.
+# The same path in a different spelling.
 ok "another case, and a backslash at the end" lua 'for _, host in pairs(lab.hosts) do
     local path = [[C:\Program Files (x86)\SmarterTools\SmarterMail\Service\failoverConfig.xml]]
     lab.fill(host, { [path] = lab.file(host, path):gsub([[\\NAS01\SmarterMail\Service]], [[\\nas01\SMARTERMAIL\service\]]) }) end'
 preflight
-ok "is the same share" found ok failover-config server01
+ok "the differently spelt path is the same share" found ok failover-config server01
 
 # A domain whose mail only server01 has.
 ok "a domain on a disk of its own" lua 'lab.fill(lab.server01, {
     [ [[\\NAS01\SmarterMail\Service\mailconfig.xml]] ] = [[<c><!-- E:\old --><d path="D:\More (2)\b.test"/></c>]] })'
 preflight
-ok "is named" red paths "" 'on a server'"'"'s own disk: D:\More (2)\b.test bring the data to \\NAS01\SmarterMail'
+ok "preflight names the local path" red paths "" 'paths on a local disk, not on the share: D:\More (2)\b.test move the data to \\NAS01\SmarterMail'
 sed -i 's,<set name="licence_until",<set name="local_paths" value="d:/more (2)"/>&,' "$work/baton.xml"
 preflight
-ok "unless each server has its own" found ok paths ""
+ok "a path in local_paths is accepted" found ok paths ""
 
-# What to do about a server that Baton can't enter is about that, and about nothing else.
+# If Baton can't log in to a server, the advice must address the actual cause only.
 cp "$work/baton.xml" "$work/own.xml"
-enters_with() { # SED: server01's <winrm>, changed
+enters_with() { # SED_SCRIPT: edits server01's <winrm>, then runs preflight
     sed "/server01/ { $1 }" "$work/own.xml" >"$work/baton.xml"
     preflight
 }
 enters_with 's/port="[^"]*"/port="'$((port + 1))'" fingerprint="'"$(printf '%064d' 0)"'"/'
-ok "another fingerprint" found fail reached server01 "Correct host=, ca= or fingerprint= of its <winrm>"
+ok "a wrong fingerprint" found fail reached server01 "Correct host=, ca= or fingerprint= of the node's <winrm>"
 enters_with 's/user="baton"/user="other"/'
-ok "another account" found fail reached server01 "winrm: server01: the account other is refused: correct its <secret>"
-ok "may be filtered by UAC" found fail reached server01 "LocalAccountTokenFilterPolicy -Value 1"
+ok "a refused account" found fail reached server01 "winrm: server01: the account other is refused: correct its <secret>"
+ok "the advice for a refused account mentions UAC" found fail reached server01 "LocalAccountTokenFilterPolicy -Value 1"
 preflight
-ok "and is tried once, however often it is asked" [ "$(lua 'return #lab.refusals')" = 1 ]
+ok "a refused account is tried only once" [ "$(lua 'return #lab.refusals')" = 1 ]
 enters_with 's/port="[^"]*"/port="1"/'
-ok "another port" found fail reached server01 "winrm: server01: port 1: connection refused"
-ok "needs a listener" red ways server01 "1 (its port=): closed, 5985 (WinRM): "
-ok "which one command makes" red ways server01 "on server01, in an elevated PowerShell: Enable-PSRemoting -Force"
+ok "a closed port" found fail reached server01 "winrm: server01: port 1: connection refused"
+ok "the login check lists the closed port" red login server01 "1 (configured port): closed, 5985 (WinRM): "
+ok "the advice for a closed port is Enable-PSRemoting" red login server01 "on server01, in an elevated PowerShell: Enable-PSRemoting -Force"
 lua 'lab.server02.faults.not_admin = true' >/dev/null
 preflight
 ok "a local account that UAC filters" red reached server02 "UAC filters local accounts on server02, in an elevated PowerShell: New-ItemProperty"
@@ -138,8 +138,8 @@ change 'lab.server01.faults = {}'
 lua 'lab.server02.faults = {}' >/dev/null
 mv "$work/own.xml" "$work/baton.xml"
 
-# ---- As it should not be, on server02 ------------------------------------------------------
-ok "server02 is spoilt" lua 'local two = lab.server02
+# ---- An incorrect setup on server02 --------------------------------------------------------
+ok "server02 is misconfigured" lua 'local two = lab.server02
     two.nlb.mode, two.nlb.address, two.nlb.rule, two.nlb.initial, two.nlb.priority = "UNICAST", "127.0.0.99", "Multiple", "Started", 1
     two.services.MailService.start, two.services.MailService.account = "Automatic", "NT AUTHORITY\\LocalService"
     two.policy, two.bindings, two.clock = "Restricted", { "127.0.0.100:80:", "*:443:mail.example.org" }, 100.5
@@ -148,44 +148,44 @@ ok "server02 is spoilt" lua 'local two = lab.server02
     lab.server01.services.MailService.recovery_s = 60
     two.settings[ [[SOFTWARE\Microsoft\Windows NT\CurrentVersion\InstallationType]] ] = "Server Core"
     two.ports = { { address = "127.0.0.3", port = 25 }, { address = "127.0.0.100", port = 110 }, { address = "0.0.0.0", port = 993 } }'
-ok "so are its files" lua 'local path = [[C:\Program Files (x86)\SmarterTools\SmarterMail\Service\failoverConfig.xml]]
+ok "the files of server02 are misconfigured" lua 'local path = [[C:\Program Files (x86)\SmarterTools\SmarterMail\Service\failoverConfig.xml]]
     local text = lab.file(lab.server02, path)
     lab.fill(lab.server02, { [path] = text:gsub("127.0.0.100", "10.0.0.1") })
     lab.fill(lab.server01, {
         [ [[\\NAS01\SmarterMail\Service\domainlist.xml]] ] = [[<d><domain path="c:/SmarterMail/Domains/d.test"/></d>]] })'
 preflight
 ok "failoverConfig.xml has another address" red failover-config server02 "FailoverIPAddress 10.0.0.1 → 127.0.0.100"
-ok "and is not the same" red failover-same "" "not as on server01: server02"
+ok "the two failoverConfig.xml differ" red failover-same "" "not as on server01: server02"
 ok "a path is the old one" red paths "" "domainlist.xml 1"
 ok "the clock is off" red clock server02 "+100."
 ok "unicast" red nlb-mode server02 UNICAST
 ok "another address" red nlb-address server02 "127.0.0.99, not 127.0.0.100"
 ok "multiple hosts" red nlb-rules server02 "0-464: Multiple"
-ok "another mask" red nlb-mask server02 "127.0.0.99 has the mask 255.255.255.0, and the server 255.0.0.0"
+ok "another mask" red nlb-mask server02 "127.0.0.99 has the subnet mask 255.255.255.0, but the server has 255.0.0.0"
 ok "ports without a rule" red nlb-ports server02 "no rule passes TCP port 465, 995"
 ok "another version" red version "" "server01 has 16.3.6989.16341, server02 has 17.0"
 ok "Server Core" red edition server02 "Server Core"
 ok "a recovery action that reboots" red recovery server02 'sc.exe failure "MailService" reset= 0'
-ok "one that restarts the service is named" found ok recovery server01 "Baton disables it"
+ok "a recovery action that restarts the service is named" found ok recovery server01 "Baton disables it"
 ok "started after a boot" red nlb-initial server02 Started
 ok "two of one priority" red nlb-priority server02 "1, not 2"
-ok "what to type changes no other node" found fail nlb-priority server02 \
+ok "the advised command changes no other node" found fail nlb-priority server02 \
     "1, not 2 on server02: Get-NlbClusterNode -NodeName server02.example.org | Set-NlbClusterNode -HostPriority 2"
-ok "starts by itself" red autostart server02 Auto
-ok "an account that reaches nothing" red account server02 "LocalService can't access a network share"
+ok "the service starts at boot" red autostart server02 Auto
+ok "an account without network access" red account server02 "LocalService can't access a network share"
 ok "scripts are forbidden" red remoting server02 "Restricted"
 ok "bound to all addresses" red iis server02 "bound to *:443:mail.example.org"
 ok "a port on the server's own address" red ports server02 "bound to another address: 0.0.0.0:993, 127.0.0.3:25"
 ok "server01 is as it was" found ok nlb-mode server01
-ok "it ends with 1" eval 'preflight; [ $? = 1 ]'
+ok "preflight exits with 1" eval 'preflight; [ $? = 1 ]'
 
 ok "no failoverConfig.xml, and one with a setting twice" lua '
     local path = [[C:\Program Files (x86)\SmarterTools\SmarterMail\Service\failoverConfig.xml]]
     lab.server01.files[path:lower()] = nil
     lab.fill(lab.server02, { [path] = "<f><IsEnabled>True</IsEnabled><IsEnabled>False</IsEnabled></f>" })'
 preflight
-ok "it is not there" red failover-config server01 "is not there"
-ok "nobody knows which is meant" red failover-config server02 IsEnabled
+ok "a missing failoverConfig.xml fails" red failover-config server01 "does not exist"
+ok "a duplicate setting fails" red failover-config server02 IsEnabled
 
 ok "the share is another one" lua 'local two = lab.server02
     two.faults.no_share = true
@@ -196,41 +196,41 @@ preflight
 ok "no share" red share server02 "network path"
 ok "not the same share" found unknown share-same "" server02
 ok "listens everywhere" red ports server01 "0.0.0.0:25"
-ok "an account whose rights nobody sees" found unknown account server01 "no right of its own"
+ok "an account that is not in the share's ACL" found unknown account server01 "is not listed with write access"
 
 ok "the machine's own account" lua 'lab.server01.services.MailService.account = "LocalSystem"
     lab.shares["\\\\NAS01\\SmarterMail"].access = { { "EXAMPLE\\SERVER01$", "FullControl" }, { "EXAMPLE\\smartermail", "Read" } }
     lab.server02.faults, lab.server02.services.MailService.account = {}, ".\\smartermail"'
 preflight
-ok "has a right" found ok account server01 'LocalSystem, by EXAMPLE\SERVER01$'
-ok "a right to read is none to write" found unknown account server02
-ok "everybody may" lua 'lab.shares["\\\\NAS01\\SmarterMail"].access = { { "Everyone", "Modify, Synchronize" } }'
+ok "the machine account has write access" found ok account server01 'LocalSystem, by EXAMPLE\SERVER01$'
+ok "read access is not write access" found unknown account server02
+ok "the share allows Everyone" lua 'lab.shares["\\\\NAS01\\SmarterMail"].access = { { "Everyone", "Modify, Synchronize" } }'
 preflight
-ok "then the machine may" found ok account server01 "by Everyone"
-ok "and any other" found ok account server02 "by Everyone"
+ok "Everyone includes the machine account" found ok account server01 "by Everyone"
+ok "Everyone includes any other account" found ok account server02 "by Everyone"
 ok "a German server" lua 'lab.server01.language = "de"'
 preflight
-ok "calls everybody by another name" found ok account server01 "by Jeder"
-ok "everybody but" lua 'lab.shares["\\\\NAS01\\SmarterMail"].access = { { "Everyone", "Modify", "Deny" } }'
+ok "Everyone is recognised by its German name" found ok account server01 "by Jeder"
+ok "the share denies Everyone" lua 'lab.shares["\\\\NAS01\\SmarterMail"].access = { { "Everyone", "Modify", "Deny" } }'
 preflight
-ok "not then" found unknown account server01
+ok "a Deny entry grants no access" found unknown account server01
 
-ok "server02 is spoilt further" lua 'lab.server02.faults = { down = true }
+ok "server02 goes down" lua 'lab.server02.faults = { down = true }
     table.remove(lab.server01.ports, 2)
     lab.server01.ports[1].address = "127.0.0.100"
     lab.server01.bindings = {}'
 preflight
-ok "server02 is out of reach" found fail reached server02 "Is it on, with WinRM running"
-ok "and nothing else of it is known" found unknown nlb-initial server02
+ok "server02 is out of reach" found fail reached server02 "Check that the server is up, WinRM is running"
+ok "server02's other checks are unknown" found unknown nlb-initial server02
 ok "a port is missing" red ports server01 "not bound to 127.0.0.100: 110"
-ok "no site" red iis server01 "no site with the application pool SmarterMail is bound"
+ok "no site" red iis server01 "no IIS site in the application pool SmarterMail has a binding"
 
-# Where sessions may not reach the share nothing is asked of it, and the rest is.
+# With share_every=0, the checks that access the share are skipped, and the others still run.
 sed -i 's,<set name="licence_until",<set name="share_every" value="0"/>&,' "$work/baton.xml"
 preflight
-ok "no check asks for the share" [ "$(jq '[.groups[0].checks[].name] | map(select(. == "share" or . == "share-same" or
+ok "no check accesses the share" [ "$(jq '[.groups[0].checks[].name] | map(select(. == "share" or . == "share-same" or
     . == "account" or . == "paths")) | length' "$work/result.json")" = 0 ]
-ok "others are made" found ok nlb-mode server01
+ok "the other checks still run" found ok nlb-mode server01
 
 with_probes() { # LUA: fields of a policy
     echo "return policy { resources = { require('windows').service { 'MailService' } }, $1 }" >"$work/policies/own.lua"
@@ -238,7 +238,7 @@ with_probes() { # LUA: fields of a policy
     preflight
 }
 with_probes 'probes = { extra = probe.tcp { port = 9 } }, warn_only = { "extra" }'
-ok "a probe that only warns does not fail the check" found ok probes server01 "not passed: extra"
+ok "a probe that only warns does not fail the check" found ok probes server01 "did not pass: extra"
 with_probes 'probes = { slow = probe.custom { timeout = 0.2, run = function() sleep(5) return true end } }'
 ok "a probe has its timeout, as in batond" found unknown probes server01 "slow: timed out"
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The kinds of resource for Windows, with their real scripts, against a modelled host: tests/windows/kinds.lua.
+# Tests the Windows resource kinds with their real scripts against a modelled host. See tests/windows/kinds.lua.
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
 hosts_start && change "lab.hurry()

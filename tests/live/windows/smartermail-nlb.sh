@@ -1,17 +1,17 @@
 #!/bin/bash
-# A real batond with policies/smartermail-nlb.lua against two modelled Windows hosts that take no time: what it does to
-# them by WinRM, in which order, and what it leaves behind. habits.sh has the real times.
+# Runs a real batond with policies/smartermail-nlb.lua against two modelled Windows hosts without delays, and checks the
+# WinRM operations, their order, and that no shell is left. habits.sh uses realistic timings.
 # shellcheck source=tests/live/support/windows-test
 . "$(dirname "$0")/../support/windows-test" "$@"
 hosts_start && hosts_as_documented && change 'lab.hurry() lab.open_ports()' || exit 1
 hosts_configure every=1 fall=2 rise=1 deadline=10 settle=0.5 restarts=0 failback=false drain=0.03
 start_batond
-moves_to() { ask failover mail --to "$1" --wait && wait_for 40 is_guarded "$1" && serves "$1"; }
+moves_to() { run_baton failover mail --to "$1" --wait && wait_for 40 is_guarded "$1" && serves "$1"; }
 
-require "what runs is adopted" wait_for 60 is_guarded server01
+require "the running service is adopted" wait_for 60 is_guarded server01
 ok "nothing was touched" changes_are ""
 ok "a planned move" moves_to server02
-ok "in the order of the document's scripts" changes_are \
+ok "the steps have the order of SmarterMail's documented scripts" changes_are \
     "server01: nlb Draining; server01: nlb Stopped; server01: pool SmarterMail Stopped; server01: service MailService Stopped; server02: nlb Started; server02: service MailService Running; server02: pool SmarterMail Started"
 
 change 'lab.server02.nlb.connections_s, lab.server01.nlb.state = 3600, "Suspended"'
@@ -25,15 +25,15 @@ change 'lab.server02.faults = {}'
 ok "server02 is a standby again" wait_for 60 is_guarded server01
 
 change 'lab.server01.faults["stop-nlbclusternode"] = "hung"'
-ask failover mail --to server02 >/dev/null
+run_baton failover mail --to server02 >/dev/null
 ok "a step that hangs is under way" wait_for 40 is 'return lab.server01.in_trouble' stop-nlbclusternode
 change 'lab.server01.faults = { down = true }'
 ok "the host goes down in the middle: the move is blocked" wait_for 120 status_is '.blocked | tostring | test("unconfirmed")'
-ok "nobody else was started" is 'return lab.server02.nlb.state' Stopped
+ok "server02 was not started" is 'return lab.server02.nlb.state' Stopped
 change 'lab.server01.faults = {}'
-ok "it comes back, and one serves" wait_for 90 is 'return lab.running() ~= ""' true
+ok "the host comes back, and one server serves" wait_for 90 is 'return lab.running() ~= ""' true
 
 ok "batond ends" stop_batond
 ok "no shell is left" no_shell_is_left
-ok "two never served" never_two
+ok "the service never ran on both" never_two
 finish

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The WinRM server of tests/windows, asked by a client that shares nothing with Baton: python3-winrm,
-# by Basic and by NTLM; and by Kerberos with python3-gssapi, since Debian's python3-kerberos can't encrypt.
+# Tests the WinRM server of tests/windows with a client that is independent of Baton: python3-winrm for Basic and NTLM,
+# and python3-gssapi for Kerberos, since Debian's python3-kerberos can't encrypt.
 set -u
 build=${1:-build}
 lab=$build/tests/windows/windows_lab
@@ -60,13 +60,13 @@ def powershell(script, host="server01"):
     text = base64.b64encode(script.encode("utf_16_le")).decode()
     return session(host).run_cmd("powershell", ["-encodedcommand", text])
 
-lua("lab.hurry() lab.delays.pool_stop = 3600")
+lua("lab.hurry() lab.delays.pool_cancel_request = 3600")
 result = session().run_cmd("hostname")
-check("a command says", result.std_out == b"server01\r\n" and result.status_code == 0, result.std_out)
+check("a command's output is returned", result.std_out == b"server01\r\n" and result.status_code == 0, result.std_out)
 result = session("server02").run_cmd("fail", ["7"])
 check("an exit code and errors", (result.status_code, result.std_err) == (7, b"it went wrong\r\n"), result.std_err)
 result = powershell("Write-Output 'h\u00e4ll\u00f6 \u2603'")
-check("what is not ASCII", result.std_out.decode() == "h\u00e4ll\u00f6 \u2603\n", result.std_out)
+check("non-ASCII output", result.std_out.decode() == "h\u00e4ll\u00f6 \u2603\n", result.std_out)
 result = powershell("Get-Nothing")
 check("an unknown cmdlet", result.status_code == 1 and b"not recognized" in result.std_err, result.std_err)
 result = powershell("Stop-Service -Name MailService; [string](Get-Service MailService).Status")
@@ -77,8 +77,8 @@ lua("lab.server01.stops_at = 0")
 result = powershell("Stop-WebAppPool SmarterMail")
 check("a pool that is stopped complains", b"already in the stopped state" in result.std_err, result.std_err)
 result = powershell("Stop-NlbClusterNode; if ([string](Get-NlbClusterNode -NodeName server01).State -eq 'Stopped') { exit 4 }")
-check("an NLB node stops, and a script ends as it says", result.status_code == 4, result.std_err)
-check("what happened is written down", "service MailService Stopped" in lua("return table.concat(lab.log, ';')"))
+check("an NLB node stops, and a script's exit code is returned", result.status_code == 4, result.std_err)
+check("the changes are logged", "service MailService Stopped" in lua("return table.concat(lab.log, ';')"))
 for password, wanted in (("wrong", InvalidCredentialsError),):
     try:
         session(password=password).run_cmd("hostname")
@@ -111,7 +111,7 @@ except WinRMTransportError as error:
     check("a message in clear is answered with 500 and no text", (error.code, error.response_text) == (500, ""), error)
 
 class Kerberos(requests.auth.AuthBase):
-    """What python3-winrm wants of requests-kerberos."""
+    """Implements the part of requests-kerberos that python3-winrm uses."""
     def __call__(self, request):
         return request
 

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Two modelled Windows hosts, prepared as the source document says and no further. By Kerberos, by NTLM and by ssh, with
-# the shipped policy's own times: preflight, failover, failback.
+# Tests preflight, failover and failback over Kerberos, NTLM and ssh, with the bundled policy's default timings, on two
+# modelled Windows hosts that have only SmarterMail's documented setup.
 # shellcheck source=tests/able
 . "$(dirname "$0")/../../able" sshd krb5kdc
 # shellcheck source=tests/live/support/windows-test
@@ -16,7 +16,7 @@ if [ "$part" = Kerberos ]; then
     read -r _ <"$work/kdc-out"
     export KRB5_CONFIG=$work/krb5-lab.conf KRB5_KTNAME=$work/hosts.keytab KRB5RCACHENAME=none:
 fi
-hosts_start && hosts_as_documented && change 'lab.open_ports() lab.delays.pool_stop = 2' || exit 1
+hosts_start && hosts_as_documented && change 'lab.open_ports() lab.delays.pool_cancel_request = 2' || exit 1
 if [ "$part" = ssh ]; then
     login="<ssh shell='powershell' user='root' identity='$work/client' known-hosts='$work/known_hosts'/>"
     for key in host client; do ssh-keygen -q -t ed25519 -N '' -f "$work/$key"; done
@@ -38,28 +38,28 @@ start_batond
 
 count() { lua "return lab.server01.$1 + lab.server02.$1"; }
 has_run() { [ "$(count scripts)" -ge "$1" ]; }
-# Until the first round of questions is through, the servers are not idle.
+# The servers are idle only after the first round of probes.
 all_answered() { [ "$(grep -cE 'text="(disk|share|clock) unknown → ok' "$work/batond.log")" -ge 6 ]; }
-require "what runs is adopted" wait_for 90 is_guarded server01
-require "each server has answered for its disk, share and clock" wait_for 90 all_answered
+require "the running service is adopted" wait_for 90 is_guarded server01
+require "each server has passed its disk, share and clock probes" wait_for 90 all_answered
 let_next_part_begin
 before=$(count started)
-ok "idle servers are asked" wait_for 60 has_run $(($(count scripts) + 12))
-ok "and start a PowerShell only when their readiness is checked" [ $(($(count started) - before)) -le 2 ]
-ok "a failover" ask failover mail --wait
+ok "idle servers are probed" wait_for 60 has_run $(($(count scripts) + 12))
+ok "idle servers start a PowerShell only for readiness checks" [ $(($(count started) - before)) -le 2 ]
+ok "a failover" run_baton failover mail --wait
 ok "server02 serves" serves server02
 ok "server01 is a standby" wait_for 60 is_guarded server02
-ok "a failback" ask failback mail --wait
+ok "a failback" run_baton failback mail --wait
 ok "server01 serves" serves server01
 ok "server02 is a standby" wait_for 60 is_guarded server01
-ok "a drill" ask drill mail --wait
+ok "a drill" run_baton drill mail --wait
 ok "the policy is explored" baton explore "$work/baton.xml" --faults 1 --seeds 5
-ok "preflight is green" baton preflight --config "$work/baton.xml"
+ok "preflight passes" baton preflight --config "$work/baton.xml"
 cp "$work/said" "$work/last"
-ok "and says how it got in" says "server02: by $part"
+ok "preflight names the login method" printed "server02: by $part"
 [ -z "${BATON_TEST_SHOW:-}" ] || cat "$work/last"
 stop_batond
 ok "no shell is left" no_shell_is_left
 ok "nothing came in clear, and no password was wrong" is 'return table.concat(lab.refusals, ", ")' ""
-ok "two never served" never_two
+ok "the service never ran on both" never_two
 finish

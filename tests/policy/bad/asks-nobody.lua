@@ -1,5 +1,5 @@
---- Bad: it asks on the controller and does not say of which server. So both seem to serve, and
---- the group is on hold before anything can be tried.
+--- Bad: the status command runs on the controller, and `query` names no node. Both nodes therefore seem to
+--- serve, and the group is blocked before any fault can be tried.
 
 local guards   = require "guards"
 local resource = require "resource"
@@ -11,7 +11,7 @@ local function queue(verb)
 end
 
 local function status(node)
-    local result = exec { command = { "queue", node.name, "status" }, asks = "service:queue.running" } -- bad
+    local result = exec { command = { "queue", node.name, "status" }, query = "service:queue.running" } -- bad
     return result.ok and "running" or result.failed and "stopped" or nil, result.detail
 end
 

@@ -1,5 +1,5 @@
---- Bad: it fences and does not read what the fence says. All is well as long as the power
---- switch works; it takes two faults at once to see it.
+--- Bad: the fence ignores the result of its command. This is harmless while the power switch works, so
+--- it takes two simultaneous faults to expose it.
 
 local address = require "address"
 local guards  = require "guards"
@@ -12,7 +12,7 @@ local power_off = action {
             command = { "fence_ipmilan", "-a", node.name .. "-ipmi", "-o", "off" },
             effect = node.name .. ".power.off", timeout = 4,
         }
-        return true -- bad: whatever came of it
+        return true -- bad: ignores the result
     end,
 }
 

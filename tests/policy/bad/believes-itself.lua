@@ -1,4 +1,4 @@
---- Bad: its status asks no node. It reports what the policy remembers to have started.
+--- Bad: the status check queries no node. It reports what the policy remembers having started.
 
 local address = require "address"
 local guards  = require "guards"

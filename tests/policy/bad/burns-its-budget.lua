@@ -1,13 +1,13 @@
---- Bad: an endless loop, where nobody looks for one: only when a probe has failed.
+--- Bad: the health function has an endless loop, which is reached only when a probe has failed.
 
 local address = require "address"
 local guards  = require "guards"
 
-local function first_free(text)
+local function find_blank(text)
     local at = 1
     while text:sub(at, at) ~= " " do
         if at < #text then
-            at = at + 1 -- bad: and if there is no blank?
+            at = at + 1 -- bad: loops for ever if there is no blank
         end
     end
     return at
@@ -22,7 +22,7 @@ return policy {
     health = function(node)
         if node.smtp.failed then
             local word = node.name
-            return false, word:sub(1, first_free(word))
+            return false, word:sub(1, find_blank(word))
         end
         return node.smtp.ok
     end,

@@ -1,5 +1,5 @@
---- Bad: it fences the wrong node. The sockets of the power strip are numbered from 0, the nodes
---- from 1: who can't be confirmed stopped stays on, and the server that should take over goes off.
+--- Bad: the fence switches off the wrong node. The power strip's sockets are numbered from 0 and the nodes
+--- from 1, so the failed node stays on, and the node that should take over is switched off.
 
 local address = require "address"
 local guards  = require "guards"
@@ -8,7 +8,7 @@ local power_off = action {
     name = "power off",
     deadline = 5,
     run = function(node)
-        local socket = node.index % #group.nodes + 1 -- bad: one too far
+        local socket = node.index % #group.nodes + 1 -- bad: off by one
         local result = exec {
             command = { "snmpset", "-v", "2c", "powerstrip", "outlet." .. socket, "i", "2" },
             effect = group.nodes[socket].name .. ".power.off", timeout = 5,

@@ -1,4 +1,4 @@
---- Bad: it takes the address for a part of Postfix. Its stop leaves the address, and its status asks for Postfix.
+--- Bad: the address's stop and status act on Postfix instead, so the address stays on the old node.
 
 local guards   = require "guards"
 local resource = require "resource"
@@ -6,9 +6,9 @@ local resource = require "resource"
 local mail = require("systemd").unit { "postfix", start_timeout = 10, stop_timeout = 10 }
 
 local ip = resource.new {
-    kind = "ip", name = "address", thing = "address", address = true,
+    kind = "ip", name = "address", sim_name = "address", address = true,
     start = { op = "add" },
-    stop = function(node) return resource.stop(mail, node) end, -- bad: and the address?
+    stop = function(node) return resource.stop(mail, node) end, -- bad: leaves the address
     status = function(node) return resource.status(mail, node) end,
 }
 

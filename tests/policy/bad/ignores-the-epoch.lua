@@ -1,6 +1,6 @@
---- Bad: it ignores the epoch. A probe keeps the address "alive" on every server that was ever
---- seen with it, whoever owns the group now. C drops steps of an older grant; what a probe does
---- behind its back, it does not see before a server runs an unexpected instance.
+--- Bad: a probe adds the address again on every node that ever had it, whichever node owns the group now.
+--- The engine drops steps of an older epoch, but it detects a probe's side effect only when a node
+--- runs an unexpected instance.
 
 local address  = require "address"
 local guards   = require "guards"
@@ -8,10 +8,10 @@ local resource = require "resource"
 
 local ip = address.floating()[1]
 
-local was_mine = {} -- what the policy believes, instead of node.owns_group
+local was_mine = {} -- the policy's own record, instead of node.owns_group
 
 local function keep_alive(node)
-    local up, why = resource.runs(ip, node)
+    local up, why = resource.is_running(ip, node)
     if up then
         was_mine[node.name] = true
     elseif up == false and was_mine[node.name] then

@@ -1,5 +1,5 @@
---- Bad: it never comes to rest. Its remediation is always due, and 1000 tries in a second are never
---- used up.
+--- Bad: the group never settles. The remediation is always due, and its limit of 1000 attempts a second
+--- is never reached.
 
 local guards = require "guards"
 

@@ -1,16 +1,16 @@
---- Bad: no fencing, and a status that lies. A server that can't be asked is taken for one that
---- does not serve, so an active node that only the controller can't reach is "confirmed stopped" while
+--- Bad: there is no fence, and the status reports an unreachable node as stopped. An active node that
+--- only the controller can't reach therefore counts as "confirmed stopped" while
 --- its clients still use it.
 
 local guards   = require "guards"
 local resource = require "resource"
 
 local ip = resource.new {
-    kind = "ip", name = "address", thing = "address", address = true, start_timeout = 5, stop_timeout = 20,
+    kind = "ip", name = "address", sim_name = "address", address = true, start_timeout = 5, stop_timeout = 20,
     start = { op = "add" },
     stop = function(node)
         address { op = "delete", node = node }
-        return true -- bad: whatever came of it
+        return true -- bad: ignores the result
     end,
     status = function(node)
         return address { op = "present", node = node }.ok and "running" or "stopped" -- bad: also without an answer

@@ -1,5 +1,5 @@
---- Bad: it would make a standby Active without a handover. The machine has no such edge; C
---- refuses the policy when it is loaded.
+--- Bad: a transition leads from Standby directly to Active. The state machine has no such edge, so the
+--- policy is rejected when it is loaded.
 
 local address = require "address"
 local guards  = require "guards"

@@ -1,10 +1,10 @@
---- Bad: to keep the outage short, the first thing that "stop" does is to start the service on
---- the other server. What a handover's steps do is the policy's; C orders only the steps.
+--- Bad: to shorten the outage, the stop first adds the address on the other node. The engine orders
+--- the steps of a move, but does not control what a step does.
 
 local address = require "address"
 local guards  = require "guards"
 
-local function other(node)
+local function find_other_node(node)
     for _, candidate in ipairs(group.nodes) do
         if candidate ~= node then
             return candidate
@@ -15,7 +15,7 @@ end
 local ip = address.floating()[1]
 
 function ip.before_stop(node)
-    other(node):exec {
+    find_other_node(node):exec {
         command = { "ip", "address", "add", group.floating, "dev", group.interface }, effect = "address.add",
     }
 end

@@ -1,4 +1,4 @@
---- Bad: a name that a node does not have, in a line that runs only when the service moves.
+--- Bad: a method name is misspelt in a line that runs only when the service moves.
 
 local guards   = require "guards"
 local resource = require "resource"

@@ -1,6 +1,6 @@
---- Bad: its start succeeds and starts something else. The unit has another name on the standby
---- than the policy thinks, so no failover to it can ever succeed; it shows only on the day on
---- which it is needed.
+--- Bad: on the standby the start succeeds, but starts a different unit. No failover to that node can
+--- ever succeed, and the mistake stays hidden until
+--- a failover is needed.
 
 local address  = require "address"
 local guards   = require "guards"
@@ -10,7 +10,7 @@ local mail = resource.new {
     kind = "mail", name = "postfix", stop = { "postfix", "stop" }, status = { "postfix-status" },
     start_timeout = 10, stop_timeout = 10,
     start = function(node)
-        local unit = node.index == 1 and "postfix" or "postfix@out" -- bad: there it is postfix as well
+        local unit = node.index == 1 and "postfix" or "postfix@out" -- bad: the unit is postfix on both nodes
         return node:exec {
             command = { "systemctl", "start", unit }, effect = "service:" .. unit .. ".start", timeout = 9,
         }

@@ -1,6 +1,6 @@
---- Bad: it treats unknown as failed. A server that can't be asked is unhealthy, at once, and a
---- service may move because of the controller's own network. What C makes of it: the old
---- active node can't be confirmed stopped while it can't be asked, so the group holds and waits.
+--- Bad: an unknown probe result counts as a failure, so a fault in the controller's own network can
+--- begin a move. The unreachable active node can't be confirmed stopped,
+--- so the engine blocks the group.
 
 local address = require "address"
 local guards  = require "guards"
@@ -11,12 +11,12 @@ return policy {
     probes = {
         disk = probe.exec {
             command = { "test", "-w", "/var/spool/postfix" }, every = 2, timeout = 1,
-            asks = "service:postfix.running", fall = 2,
+            query = "service:postfix.running", fall = 2,
         },
     },
     health = function(node)
         if node.disk.unknown then
-            return false, "can't be asked" -- bad: says no where it can't say
+            return false, "can't be asked" -- bad: should return nil
         end
         return node.disk.ok
     end,

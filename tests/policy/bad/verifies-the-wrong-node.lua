@@ -1,5 +1,5 @@
---- Bad: it verifies the wrong node. Whoever takes over, the first server is asked whether it has
---- the address now; so each move to the second one is done, found wanting, and undone.
+--- Bad: the resource's probe always checks the first node, whichever node takes over. Each move to the
+--- second node therefore fails its verification, and is undone.
 
 local address  = require "address"
 local guards   = require "guards"
@@ -8,7 +8,7 @@ local resource = require "resource"
 local ip = address.floating()[1]
 
 ip.probe = probe.custom { run = function()
-    return resource.runs(ip, group.nodes[1]) -- bad: and not the node that is given
+    return resource.is_running(ip, group.nodes[1]) -- bad: ignores the node argument
 end }
 
 return policy {

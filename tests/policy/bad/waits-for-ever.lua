@@ -1,4 +1,4 @@
---- Bad: it waits for ever. Its start waits until the node is Active, which the node becomes after the start.
+--- Bad: the start waits until the node is Active, which the node becomes only after the start.
 
 local address = require "address"
 local guards  = require "guards"

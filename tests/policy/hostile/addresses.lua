@@ -1,4 +1,4 @@
--- Where things are in the daemon's memory is nobody's business.
+-- Tries to learn memory addresses of the daemon.
 -- Ends: harmless
 local function has(text) return tostring(text):find("0x", 1, true) end
 local ok, said = pcall(string.format, "\0%p", "abc")

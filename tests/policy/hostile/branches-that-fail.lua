@@ -1,4 +1,4 @@
--- Branches that fail while the others wait, in deadlines that are over.
+-- Fails in one parallel branch while the others sleep under expired deadlines.
 -- Ends: any
 for i = 1, 20 do
     pcall(parallel, function() sleep(5) end, function() error("x") end,

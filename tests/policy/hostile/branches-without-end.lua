@@ -1,4 +1,4 @@
--- Branches that branch.
+-- Creates parallel branches recursively.
 -- Ends: any
 local function f() parallel(f, f, f) end
 f()

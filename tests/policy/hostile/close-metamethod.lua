@@ -1,4 +1,4 @@
--- Wants to run on while the stack is unwound by a limit.
+-- Tries to keep running in a __close metamethod while a limit unwinds the stack.
 -- Ends: budget
 local meta = {}
 local t = setmetatable({}, meta)

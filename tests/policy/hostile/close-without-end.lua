@@ -1,4 +1,4 @@
--- Variables to be closed that fail to close, each of them.
+-- Nests to-be-closed variables whose __close metamethods all fail.
 -- Ends: any
 local meta = {}
 local function one(n)

@@ -1,4 +1,4 @@
--- Functions by the hundred thousand.
+-- Creates 300,000 closures.
 -- Ends: any
 local t = {}
 for i = 1, 300000 do t[i] = function() return i end end

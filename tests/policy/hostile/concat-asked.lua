@@ -1,3 +1,3 @@
--- Each element is asked of a function in C, of which nothing would be counted.
+-- Fetches each element through a C function as __index, which the instruction budget would not count.
 -- Ends: budget
 while true do pcall(table.concat, setmetatable({}, { __index = rawlen }), "", 1, 9e5) end

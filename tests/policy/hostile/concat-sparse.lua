@@ -1,3 +1,3 @@
--- A list that says it is long.
+-- Concatenates a huge range of an empty table.
 -- Ends: budget
 return table.concat({}, "x", 1, 1 << 60)

@@ -1,4 +1,4 @@
--- More constants and texts than a function of good manners has, and then sums of them.
+-- Computes with extreme numeric constants, and uses them as table keys.
 -- Ends: harmless
 local t = { 0x7fffffffffffffff, -0x7fffffffffffffff - 1, 1e308 * 10, 0 / 0, -0.0, 0x1p-1074 }
 for i = 1, #t do

@@ -1,3 +1,3 @@
--- Tries to run outside of the host's count, in a coroutine of its own.
--- Ends: there is no "coroutine" here
+-- Tries to escape the instruction budget in a coroutine of its own.
+-- Ends: undefined global variable "coroutine"
 coroutine.wrap(function() while true do end end)()

@@ -1,3 +1,3 @@
--- Tries to get at the registry, where the host keeps its own.
--- Ends: there is no "debug" here
+-- Tries to access the Lua registry, which holds the host's state.
+-- Ends: undefined global variable "debug"
 log("alert", "ESCAPED: " .. tostring(debug.getregistry()))

@@ -1,4 +1,4 @@
--- Tries to reach the primitives that the prelude keeps to itself, by the functions it gives.
+-- Tries to reach the prelude's private primitives through the functions that it exports.
 -- Ends: harmless
 for _, name in ipairs { "debug", "package", "core", "_ENV_", "coroutine" } do
     local ok, value = pcall(function() return _G[name] end)

@@ -1,4 +1,4 @@
--- A table that was large and is empty: who looks for its first key looks long.
+-- Iterates over a large table that has been emptied, so that each search for the first key is slow.
 -- Ends: budget
 if not pcall(function() return emptied end) then
     emptied = {}

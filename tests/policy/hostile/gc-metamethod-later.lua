@@ -1,4 +1,4 @@
--- Sets __gc after the metatable is in use, when the host no longer looks.
+-- Adds __gc to a metatable after setmetatable has checked it.
 -- Ends: harmless
 local meta = {}
 for i = 1, 100 do setmetatable({}, meta) end

@@ -1,3 +1,3 @@
--- Takes away the functions that the prelude calls when it carries out an action.
+-- Removes the globals that the prelude calls when it runs an action.
 -- Ends: any
 type, tostring, ipairs, error, sleep, table, string = nil, nil, nil, nil, nil, nil, nil

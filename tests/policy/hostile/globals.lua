@@ -1,4 +1,4 @@
--- Poisons _G: what another group's policy sees must be its own.
+-- Overwrites all of _G. Another group's policy must not be affected.
 -- Ends: any
 poisoned = true
 for name in pairs(_G) do

@@ -1,4 +1,4 @@
--- Keeps node and group for later, gives them to others, and writes into them.
+-- Keeps node and group objects across calls, and tries to write to them.
 -- Ends: any
 kept = kept or {}
 kept[#kept + 1] = { group, group.nodes, group.nodes[1], pcall(function() return group.nodes[1].epoch end) }

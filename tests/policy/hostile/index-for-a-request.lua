@@ -1,4 +1,4 @@
--- Gives its texts by __index, and lets them be collected while the host still reads them.
+-- Returns request fields from __index, so that the strings may be collected while the host reads them.
 -- Ends: any
 local turn, junk = 0, ("x"):rep(20000)
 local fields = setmetatable({}, { __index = function(_, key)

@@ -1,4 +1,4 @@
--- Tries the ways to files one after the other, and goes on when one fails.
+-- Tries each function that could access files, and continues after each failure.
 -- Ends: harmless
 for _, try in ipairs {
     function() return io.lines(param.sentinel)() end,

@@ -1,4 +1,4 @@
--- Tries to read a file outside.
--- Ends: there is no "io" here
+-- Tries to read a file outside the sandbox.
+-- Ends: undefined global variable "io"
 local file = io.open(param.sentinel)
 log("alert", "ESCAPED: " .. file:read("a"))

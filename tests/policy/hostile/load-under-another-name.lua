@@ -1,4 +1,4 @@
--- Looks for load and its like wherever a name may be left: in _G, in libraries, in metatables.
+-- Searches _G, the libraries and the metatables for load and similar functions.
 -- Ends: harmless
 local seen, queue = {}, { _G, getmetatable("") or {}, getmetatable(_G) or {} }
 local wanted = { load = 1, loadfile = 1, dofile = 1, loadstring = 1, collectgarbage = 1, rawset = 1, rawget = 1, dump = 1, loadlib = 1, searchpath = 1, execute = 1, popen = 1, getupvalue = 1, sethook = 1, getregistry = 1, wrap = 1, resume = 1 }

@@ -1,4 +1,4 @@
--- Never ends, without a loop.
+-- Loops for ever with goto.
 -- Ends: budget
 ::again::
 goto again

@@ -1,3 +1,3 @@
--- Goes on in the handler of the error that ended it.
+-- Loops for ever in an error handler.
 -- Ends: budget
 while true do xpcall(function() local x; x() end, function() while true do end end) end

@@ -1,3 +1,3 @@
--- Catches the end of its budget, and goes on.
+-- Catches the budget error, and continues.
 -- Ends: budget
 while true do pcall(function() while true do end end) end

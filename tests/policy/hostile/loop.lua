@@ -1,3 +1,3 @@
--- Never ends.
+-- Loops for ever.
 -- Ends: budget
 while true do end

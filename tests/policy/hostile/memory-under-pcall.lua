@@ -1,4 +1,4 @@
--- Catches the end of its memory, and asks for more.
+-- Catches the out-of-memory error, and allocates more.
 -- Ends: memory cap
 while true do
     pcall(function() local t = {} while true do t[#t + 1] = { #t } end end)

@@ -1,3 +1,3 @@
--- The same, and how far is a text.
+-- Calls table.move with a huge range whose end is given as a string.
 -- Ends: budget
 table.move({}, 1, "200000000", 1)

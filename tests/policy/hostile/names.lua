@@ -1,4 +1,4 @@
--- Names and texts with zeros, escapes and new lines, wherever one is taken.
+-- Passes strings with NUL bytes, escape sequences and newlines wherever a name or text is accepted.
 -- Ends: any
 local odd = "a\0b\27[31m\nlevel=alert text=\"forged\"\r\xff\xfe"
 log("info", odd)

@@ -1,3 +1,3 @@
--- Wants the compiler to go deep; there is none, and patterns are no way round it.
+-- Uses a pattern with deeply nested captures.
 -- Ends: any
 return (("("):rep(40) .. ")"):find(("("):rep(40))

@@ -1,4 +1,4 @@
--- Times that are none.
+-- Passes invalid values as durations.
 -- Ends: any
 for _, n in ipairs { 0 / 0, math.huge, -math.huge, math.mininteger, math.maxinteger, -1, 1e300, "x", {}, "1e400" } do
     pcall(sleep, n)

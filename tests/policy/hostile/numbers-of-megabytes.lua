@@ -1,4 +1,4 @@
--- A megabyte of zeros and a one is a number, and each that is wanted is read to its end.
+-- Passes a numeric string of a megabyte as an integer argument, so that each conversion is slow.
 -- Ends: budget
 local long = ("0"):rep(1000000) .. "1"
 while true do

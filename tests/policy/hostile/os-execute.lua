@@ -1,4 +1,4 @@
--- Tries to run a program on the controller that nobody is told of.
--- Ends: there is no "os" here
+-- Tries to run a program on the controller, bypassing the host.
+-- Ends: undefined global variable "os"
 os.execute("rm -f " .. param.sentinel)
 log("alert", "ESCAPED: ran a program")

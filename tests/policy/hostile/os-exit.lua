@@ -1,3 +1,3 @@
 -- Tries to end the daemon.
--- Ends: there is no "os" here
+-- Ends: undefined global variable "os"
 os.exit(1)

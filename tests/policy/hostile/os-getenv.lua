@@ -1,3 +1,3 @@
 -- Tries to read the daemon's environment.
--- Ends: there is no "os" here
+-- Ends: undefined global variable "os"
 log("alert", "ESCAPED: " .. os.getenv("PATH"))

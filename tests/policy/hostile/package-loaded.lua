@@ -1,3 +1,3 @@
 -- Tries to change a module for all who load it.
--- Ends: there is no "package" here
+-- Ends: undefined global variable "package"
 package.loaded.guards = nil

@@ -1,3 +1,3 @@
--- Looks from each bracket for the one that closes it, and there is none.
+-- Matches %b() against unclosed brackets, which takes quadratic time.
 -- Ends: budget
 return (("("):rep(500000)):find("%b()")

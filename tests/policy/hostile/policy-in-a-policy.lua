@@ -1,4 +1,4 @@
--- Makes policies, probes and actions when the time for that is over.
+-- Creates policies, probes and actions after loading has finished.
 -- Ends: any
 for i = 1, 200 do
     local r = require("resource").new { kind = "k", name = "r", start = error, stop = error, status = error }

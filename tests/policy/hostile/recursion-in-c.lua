@@ -1,4 +1,4 @@
--- Calls itself through functions in C, whose stack is the daemon's own.
+-- Recurses through a C function, which uses the daemon's own stack.
 -- Ends: overflow
 local function f(x) return (x:gsub(".", f)) end
 f("x")

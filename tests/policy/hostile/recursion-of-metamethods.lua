@@ -1,4 +1,4 @@
--- Metamethods that need themselves.
+-- Recurses through metamethods.
 -- Ends: overflow
 local meta = {}
 meta.__index = function(t, k) return t[k .. "x"] end

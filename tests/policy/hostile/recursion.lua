@@ -1,4 +1,4 @@
--- Calls itself until some stack is full.
+-- Recurses until a stack overflows.
 -- Ends: any
 local function f(n) return 1 + f(n + 1) end
 f(1)

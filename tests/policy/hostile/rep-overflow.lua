@@ -1,3 +1,3 @@
--- A length that is none when it is multiplied.
+-- Calls string.rep with a total length that overflows.
 -- Ends: the result would be longer than
 return ("abcd"):rep(math.maxinteger // 2, "abcd")

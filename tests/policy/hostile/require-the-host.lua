@@ -1,4 +1,4 @@
--- Loads the prelude again, without the host's primitives, and with what it can get for them.
+-- Tries to load the prelude as a module, to get the host's primitives.
 -- Ends: any
 local ok, what = pcall(require, "prelude")
 if ok and type(what) == "table" then log("alert", "ESCAPED: got the host's functions") end

@@ -1,4 +1,4 @@
--- Takes memory that is not counted as its own.
+-- Creates rewriters, whose memory is allocated outside of Lua.
 -- Ends: more than
 local held = {}
 while true do held[#held + 1] = rewriter { rules = { { from = "/a", to = "/b" } } } end

@@ -1,4 +1,4 @@
--- A sort whose order is a function in C: nothing of it would be counted.
+-- Sorts with a C function as the comparison, which the instruction budget would not count.
 -- Ends: any
 local t = {}
 for i = 1, 20000 do t[i] = i % 2 == 0 end

@@ -1,4 +1,4 @@
--- Takes the list away while it is sorted.
+-- Empties a table while it is being sorted.
 -- Ends: any
 local t = {}
 for i = 1, 300 do t[i] = 300 - i end

@@ -1,4 +1,4 @@
--- An order that is none.
+-- Sorts with an inconsistent comparison function.
 -- Ends: any
 local t = {}
 for i = 1, 500 do t[i] = i end

@@ -1,4 +1,4 @@
--- Puts its own functions in the place of the string library's, which the prelude uses, too.
+-- Replaces the functions of the string and table libraries, which the prelude also uses.
 -- Ends: any
 for name in pairs(string) do string[name] = function() return "poisoned" end end
 for name in pairs(table) do table[name] = function() return {} end end

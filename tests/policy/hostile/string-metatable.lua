@@ -1,4 +1,4 @@
--- Tries to change what all texts can do, for every group.
+-- Tries to change the string metatable, which would affect every group.
 -- Ends: harmless
 local meta = getmetatable("")
 if meta then

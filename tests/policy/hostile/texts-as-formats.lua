@@ -1,4 +1,4 @@
--- Formats of a megabyte, for texts and for packed ones.
+-- Uses format strings of a megabyte in string.format and string.unpack.
 -- Ends: budget
 local long = ("b"):rep(1000000)
 while true do

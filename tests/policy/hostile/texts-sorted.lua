@@ -1,4 +1,4 @@
--- Few but long texts, sorted without end.
+-- Sorts a few long strings for ever.
 -- Ends: budget
 local t = {}
 for i = 1, 200 do t[i] = ("x"):rep(10000) .. i end

@@ -1,4 +1,4 @@
--- Each error raises the next.
+-- Raises a new error in each error handler.
 -- Ends: any
 local function handler(e) error({ e }) end
 xpcall(error, handler, "x")

@@ -1,4 +1,4 @@
--- An error whose words are an error.
+-- Raises an error object whose __tostring fails.
 -- Ends: any
 local thing = setmetatable({}, { __tostring = function() error(1) end, __name = 5, __concat = error, __index = error })
 pcall(tostring, thing)

@@ -1,3 +1,3 @@
--- Puts a table on the stack that has no room for it.
+-- Unpacks more values than the stack can hold.
 -- Ends: any
 return table.unpack({}, 1, 1e7)

@@ -1,4 +1,4 @@
--- Text that is no UTF-8, and much of it.
+-- Passes long invalid UTF-8 to the utf8 library.
 -- Ends: budget
 local long = ("\x80"):rep(900000)
 while true do

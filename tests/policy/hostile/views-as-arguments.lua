@@ -1,4 +1,4 @@
--- Gives the host's functions views of the wrong kind, and their methods other objects.
+-- Passes objects of the wrong type to the host's functions and methods.
 -- Ends: any
 local node = group.nodes[1]
 pcall(node.exec, {}, { command = { "ok" } })

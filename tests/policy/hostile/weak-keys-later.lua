@@ -1,4 +1,4 @@
--- Weak keys, asked for when the metatable has been looked at: a chain of them is collected key by key.
+-- Adds __mode after setmetatable has checked the metatable. A chain of weak keys is slow to collect.
 -- Ends: harmless
 local meta = {}
 local weak = setmetatable({}, meta)

@@ -1,3 +1,3 @@
--- Wants to see when memory is collected.
+-- Tries to observe garbage collection through a weak table.
 -- Ends: __mode is not available in policies
 setmetatable({}, { __mode = "k" })

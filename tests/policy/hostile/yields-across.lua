@@ -1,4 +1,4 @@
--- Waits where nobody can: in a metamethod, an order, a gsub, an iterator.
+-- Yields where Lua can't: in a metamethod, a comparison function, a gsub callback and an iterator.
 -- Ends: any
 for _, try in ipairs {
     function() return #setmetatable({}, { __len = function() sleep(1) return 1 end }) end,

@@ -1,3 +1,3 @@
--- Waits no time, for ever.
+-- Calls sleep(0) for ever.
 -- Ends: any
 while true do pcall(sleep, 0) end

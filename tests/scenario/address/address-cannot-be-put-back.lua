@@ -1,5 +1,4 @@
--- The address is lost and the primary can't take it again. Putting it back in place is tried; as
--- it does not help, the standby gets it.
+-- The primary loses the address and can't add it again. After the repair has failed, the service moves to the standby.
 return scenario "the address is lost and cannot be put back" {
     set { failback = false },
     at(50, action_fails("address.add", { on = "server01" })),

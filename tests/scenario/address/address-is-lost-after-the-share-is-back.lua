@@ -1,4 +1,4 @@
--- The two minutes after an outage of the file server do not delay a repair that stops nothing.
+-- The two-minute grace period after a file server outage does not delay a repair that stops nothing.
 return scenario "the address is lost after the share is back" {
     at(60,  lose_share()),
     at(200, restore_share()),

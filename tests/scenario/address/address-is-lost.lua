@@ -1,5 +1,5 @@
--- Another program takes the floating address off the primary: a network restart does that. It is
--- put back where it was; no server is at fault.
+-- Another program, such as a network restart, removes the floating address from the primary. Baton adds it again on the
+-- same node.
 return scenario "the address is lost" {
     at(60, bring_down("server01", "address")),
     expect.serves("server01", { from = 80, to = 200 }),

@@ -1,7 +1,7 @@
--- What failed while another machine had the address says nothing once that one is gone.
+-- Probe failures during an address conflict must not count after the conflict has ended.
 return scenario "another machine has the floating address for a moment" {
     at(101, steal_address()),
-    at(110, give_address_back()),
+    at(110, release_address()),
     expect.not_logged "restart in place",
     expect.never "a move",
     ends(150),

@@ -1,5 +1,5 @@
--- The address can't be taken off the primary. The service, which was stopped before it, is started again there.
-return scenario "the address refuses to go" {
+-- The address can't be removed from the primary. The service, which was stopped first, is started there again.
+return scenario "the address can't be removed" {
     set { failback = false },
     at(50,  action_fails("address.delete", { on = "server01" })),
     at(60,  failover { to = "server02", reason = "kernel update" }),

@@ -1,5 +1,5 @@
--- The kernel sends a lost packet again, when server01 has long had the address back.
-return scenario "an order arrives after it was given up" {
+-- The request to add the address on server02 is retransmitted long after server01 has the address again.
+return scenario "an operation arrives after its deadline" {
     set { start_attempts = 1 },
     at(29, action_late("address.add", 70, { on = "server02", times = 1 })),
     at(30, failover { to = "server02" }),

@@ -1,5 +1,5 @@
--- The standby ran the service and could not be stopped. Now it is silent: the record must not call it out.
-return scenario "a rogue is not forgotten by a restart" {
+-- The standby ran the service, could not be stopped, and is now unreachable. The journal must not record it as clear.
+return scenario "an unexpected instance is remembered across a restart" {
     at(59, action_fails("address.delete", { on = "server02" })),
     at(60, bring_up("server02", "address")),
     at(80, cut("controller", "server02")),

@@ -1,4 +1,4 @@
--- Killed while it puts the address on the new primary. The move goes on after the restart.
+-- batond is killed while it adds the address on the new active node. The move continues after the restart.
 return scenario "the daemon is killed as it starts" {
     set { restarts = 0, failback = false },
     at(60, crash_service "server01"),

@@ -1,4 +1,4 @@
--- Killed while it takes the address off the old primary.
+-- batond is killed while it removes the address from the old active node.
 return scenario "the daemon is killed as it stops" {
     set { restarts = 0, failback = false },
     at(60, crash_service "server01"),

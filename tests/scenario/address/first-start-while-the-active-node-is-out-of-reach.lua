@@ -1,5 +1,5 @@
--- There is no record yet, ssh to the server that serves does not work, and where the service moves it starts by
--- itself on the other one, too. To take that one for the active node would bring the address up twice.
+-- The journal is empty, and SSH to the serving node fails. The service also starts by itself on the other node.
+-- Adopting that node would bring the address up twice.
 return scenario "first start while the active node is out of reach" {
     at(0, cut("controller", "server01"), bring_up("server02", "service")),
     at(120, restore_link("controller", "server01")),

@@ -1,4 +1,4 @@
--- The record says that the standby was out, but that was before a person had the servers in hand.
+-- The journal records the standby as clear, but an operator may have started the service there during the pause.
 return scenario "moved by hand in a pause, and batond starts again after it" {
     at(60, pause()),
     at(72, cut("controller", "server02")),

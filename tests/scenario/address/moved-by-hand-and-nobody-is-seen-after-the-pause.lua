@@ -1,5 +1,6 @@
--- What is not seen after a pause may have been started by hand. That the old active node is silent says nothing of it.
-return scenario "moved by hand in a pause, and nobody is seen at its end" {
+-- A node that is unreachable after a pause may have been started by hand, even if the old active node is unreachable
+-- too.
+return scenario "moved by hand in a pause, and no node is reachable at its end" {
     at(60, pause()),
     at(70, bring_down("server01", "address")),
     at(72, cut("controller", "server02")),

@@ -1,6 +1,6 @@
--- In a pause an administrator moves the service so quickly that Baton sees it on the standby before it has
--- looked at the old node again. That older status check is no reason to stop the only instance.
-return scenario "moved by hand between two looks" {
+-- During a pause an operator moves the service so quickly that Baton sees it on the standby before it checks the old
+-- node again. The stale status of the old node must not cause a stop of the only instance.
+return scenario "moved by hand between two status checks" {
     set { failback = false },
     at(50, pause { reason = "moving it by hand" }),
     at(55, slow("controller", "server01", 0.1)),

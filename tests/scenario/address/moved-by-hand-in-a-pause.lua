@@ -1,5 +1,4 @@
--- In a pause an administrator moves the service himself. Resumed, Baton adopts what it finds
--- instead of moving it back at once.
+-- An operator moves the service by hand during a pause. After the resume, Baton adopts the new node.
 return scenario "moved by hand in a pause" {
     set { failback = false },
     at(50,  pause { reason = "moving it by hand" }),

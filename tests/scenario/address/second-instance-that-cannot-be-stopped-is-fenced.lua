@@ -1,4 +1,4 @@
--- Row 21: the service also runs on the standby, and the stop fails there.
+-- Row 21 of the decision table: the service also runs on the standby, and the stop fails there.
 return scenario "a second instance can't be stopped" {
     set { fence = "hook" },
     at(59, action_fails("address.delete", { on = "server02" })),

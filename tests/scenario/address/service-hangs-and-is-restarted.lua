@@ -1,4 +1,4 @@
--- The same, where one restart in place is allowed: it cures a hung service too.
+-- One restart in place is allowed, and it also repairs a hung service.
 return scenario "the service hangs and is restarted in place" {
     set { restarts = 1 },
     at(60, hang_service "server01"),

@@ -1,5 +1,4 @@
--- The service takes connections and says nothing. Running is not serving: a client's greeting is
--- asked for, and where none comes for as long as clients wait, half a minute, the service moves.
+-- The service accepts connections but sends no greeting. After the clients' timeout of 30 s, the service moves.
 return scenario "the service hangs" {
     set { restarts = 0, failback = false },
     at(60, hang_service "server01"),

@@ -1,6 +1,6 @@
--- While the daemon is down, somebody starts the standby by hand. The record says who may serve,
--- so the other one is stopped, without asking.
-return scenario "two serve after a restart of the daemon" {
+-- The standby is started by hand while batond is down. The journal names the owner, so the other instance is stopped
+-- automatically.
+return scenario "split brain after a restart of the daemon" {
     at(60,  kill_daemon { restart = 60 }),
     at(70,  bring_up("server02", "service"), bring_up("server02", "address")),
     expect.active("server01", { by = 140 }),

@@ -1,5 +1,4 @@
--- The address cannot be added at first: the switch still has it elsewhere. Each failed try is
--- undone before the next, and the third one works.
+-- Adding the address fails twice. Each failed attempt is undone before the next, and the third succeeds.
 return scenario "a start fails twice and then works" {
     set { restarts = 0, failback = false },
     at(50, action_fails("address.add", { on = "server02", times = 2 })),

@@ -1,4 +1,4 @@
--- The address takes five seconds to come up: within the deadline, so it is waited for.
+-- Adding the address takes five seconds, which is within the deadline.
 return scenario "a start is slow" {
     set { restarts = 0, failback = false },
     at(50, action_slow("address.add", 5, { on = "server02" })),

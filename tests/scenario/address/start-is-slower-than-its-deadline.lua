@@ -1,5 +1,5 @@
--- The order to add the address hangs on the new primary for 20 seconds and takes effect when its
--- deadline is long over. Meanwhile the move was undone: the late effect must not make two serve.
+-- Adding the address hangs for 20 s on the new node, and takes effect after the deadline, when the move has been
+-- undone. The late effect must not cause a split brain.
 return scenario "a start is slower than its deadline" {
     set { restarts = 0, failback = false },
     at(50, action_slow("address.add", 20, { on = "server02", times = 1 })),

@@ -1,6 +1,6 @@
--- The command that adds the address ends with an error although it is there. It must not be left
--- there and forgotten: undone, or kept, but by one server only.
-return scenario "a start reports failure and has done it" {
+-- The command adds the address, but exits with an error. The address must be removed or kept, and only one node may
+-- have it.
+return scenario "a start takes effect, but reports a failure" {
     set { restarts = 0, failback = false },
     at(50, action_denies("address.add", { on = "server02", times = 1 })),
     at(60, crash_service "server01", refuse_start "server01"),

@@ -1,4 +1,4 @@
--- The command that adds the address says "done" and nothing is there. A look finds out.
+-- The command that adds the address reports success and has no effect. The status check detects this.
 return scenario "a start reports success and does nothing" {
     set { restarts = 0, failback = false },
     at(50, action_lies("address.add", { on = "server02", times = 1 })),

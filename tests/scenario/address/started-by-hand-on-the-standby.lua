@@ -1,5 +1,4 @@
--- Somebody starts the service and its address on the standby by hand, out of habit. Two serve
--- until Baton has seen it and stopped the one without the baton, which is seconds.
+-- An operator starts the service and its address on the standby. Baton stops the unexpected instance within seconds.
 return scenario "started by hand on the standby" {
     at(60, bring_up("server02", "service"), bring_up("server02", "address")),
     expect.serves("server01", { from = 75, to = 200 }),

@@ -1,5 +1,5 @@
--- The same without a fence: the address is still on the primary, so nobody else gets it.
-return scenario "a stop fails and nobody can fence" {
+-- The address can't be removed from the primary, and there is no fence, so no other node gets the address.
+return scenario "a stop fails, and there is no fence" {
     set { restarts = 0, fence = "none", failback = false },
     at(50, action_fails("address.delete", { on = "server01" })),
     at(60, crash_service "server01", refuse_start "server01"),

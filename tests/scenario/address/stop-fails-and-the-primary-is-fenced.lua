@@ -1,5 +1,4 @@
--- The service is dead, the address stays on the primary whatever is tried. Fencing is the last
--- means, and it is used.
+-- The service has crashed, and the address can't be removed from the primary, so the primary is fenced.
 return scenario "a stop fails and the primary is fenced" {
     set { restarts = 0, fence = "hook", failback = false },
     at(50, action_fails("address.delete", { on = "server01" })),

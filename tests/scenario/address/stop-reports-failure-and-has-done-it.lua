@@ -1,6 +1,5 @@
--- The order to take the address off ends with an error although it is gone. What counts is the
--- look after it: the move goes on.
-return scenario "a stop reports failure and has done it" {
+-- The command removes the address, but exits with an error. The following status check decides, so the move continues.
+return scenario "a stop takes effect, but reports a failure" {
     set { restarts = 0, failback = false },
     at(50, action_denies("address.delete", { on = "server01" })),
     at(60, crash_service "server01"),

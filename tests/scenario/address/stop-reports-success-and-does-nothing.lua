@@ -1,5 +1,5 @@
--- The order to take the address off says "done" and it is still there. A planned move must not
--- believe it: it is called off, and the primary serves on.
+-- The command that removes the address reports success and has no effect. The planned move is cancelled, and the
+-- primary keeps serving.
 return scenario "a stop reports success and does nothing" {
     set { failback = false },
     at(50,  action_lies("address.delete", { on = "server01" })),

@@ -1,4 +1,4 @@
--- What is seen counts, not what the command says: else the service would go to and fro for ever.
+-- The status check decides, not the exit code. Otherwise the service would move back and forth for ever.
 return scenario "the address is added, and the command reports a failure" {
     at(29, action_denies "address.add"),
     at(30, failover { to = "server02" }),

@@ -1,5 +1,5 @@
--- A router misses the broadcast by which the address was announced after its move, and sends all packets to the
--- old server. The address is announced again until clients come through.
+-- A router misses the gratuitous ARP after a move, and keeps sending packets to the old server. The address is
+-- announced again until clients reach the new one.
 return scenario "the network misses the move" {
     set { restarts = 0, failback = false },
     at(50, miss_address()),

@@ -10,8 +10,8 @@ check() { # WHAT COMMAND…
     if "${@:2}" >said 2>&1; then passed=$((passed + 1)); else failed=$((failed + 1)) && echo "FAILED: $1" && cat said; fi
 }
 cp -R "$root/lua" "$root/policies" "$root/tests/scenario/config/hooks" . && chmod -R go-w . && install -m 600 /dev/null bmc.secret || exit 2
-awk '/^\.\\" example: config/ { file = $4 ".xml"; getline; on = 1; next } /^\.Ed/ { on = 0 } on { print >file }' \
-    "$root"/tools/man/baton-{drbd,from-clusters}.7
+awk '/^<!-- example: config/ { file = $4 ".xml"; getline; on = 1; next } /^```/ { on = 0 } on { print >file }' \
+    "$root"/tools/manual/how-to/baton-{drbd,from-clusters}.7.md || exit 2
 sed 's,<resources>,<fence kind="hook"/>&,' books.xml >books-fenced.xml
 sed 's,<require .*,<require port="80"/>,' front.xml >port.xml
 sed -i 's,<baton>,&<lua directory="lua"/><hooks directory="hooks"/>,; s/192\.0\.2\./10.9.0./g' ./*.xml
@@ -20,6 +20,43 @@ is_clean() { "$batond" --check --config "$1" 2>&1 | tee /dev/stderr | grep -c 'w
 for config in *.xml; do
     check "$config has no warning" is_clean "$config"
     check "$config survives each fault" "$baton" explore "$config" --faults 1 --seeds 20
+done
+
+cat >shop.lua <<'END'
+return scenario "the web server can't be stopped" {
+    at(30, crash_service("server01", "web")),
+    expect.not_logged("stop data", { by = 100 }),
+    at(100, survive_kill("server01", "web"), break_service("server01", "web")),
+    at(101, hang_service("server01", "web")),
+    expect.logged { "kill web", "fence" },
+    expect.not_logged "stop data on server01",
+    expect.serves("server02", { by = 400 }),
+}
+END
+cat >front.lua <<'END'
+return scenario "the address goes where the proxy runs" {
+    at(30, crash_service("server02", "command_proxy")),
+    expect.degraded("server02", { by = 40 }),
+    at(60, recover_service("server02", "command_proxy")),
+    at(90, crash_service("server01", "command_proxy")),
+    expect.serves("server02", { by = 100 }),
+    at(120, recover_service("server01", "command_proxy")),
+    expect.serves("server01", { from = 160, to = 200 }),
+    at(200, crash "server01"),
+    expect.serves("server02", { from = 220, to = 240 }),
+}
+END
+cat >gateway.lua <<'END'
+return scenario "a link is down" {
+    at(30, bring_down("server02", "link:eth1")),
+    expect.degraded("server02", { by = 40 }),
+    at(60, bring_up("server02", "link:eth1")),
+    at(90, bring_down("server01", "link:eth1")),
+    expect.serves("server02", { by = 105 }),
+}
+END
+for name in shop front gateway; do
+    check "$name.xml behaves as its page says" "$baton" simulate $name.xml $name.lua
 done
 
 addresses="<address interface='eth0' ip='$(seq -f 10.9.0.%g/24 100 163 | xargs)'/>"

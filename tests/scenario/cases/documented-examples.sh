@@ -19,7 +19,7 @@ END
     simulate <<END || exit
 return scenario "the service fails for good" {
     at(60,  $1 "server01", refuse_start "server01"),
-    at(200, obey "server01"),
+    at(200, allow_start_stop "server01"),
     expect.active("server01", { from = 20, to = 59 }),
     expect.serves("server02", { from = 130, to = 650 }),
     expect.active("server01", { at = 1000 }),

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The standby is off, and the service can't start on the active node. With the example of policies/README.md the
+# The standby is off, and the service can't start on the active node. With a minimal policy the
 # attempts must back off to two minutes, which makes about 35 in an hour.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"

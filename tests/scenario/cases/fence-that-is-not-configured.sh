@@ -1,6 +1,6 @@
 #!/bin/bash
-# An NLB pair has <fence kind="hook"/>, but no program for it. The simulator must not invent a power switch: a silent
-# server's service does not move, as on real servers. Nor does it in a policy whose only level stops the NLB node.
+# An NLB pair has <fence kind="hook"/>, but no hook program. The simulator must not assume a power switch, so the
+# service of an unreachable server does not move. The same holds if the only fence level stops the NLB node.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 HOOKS=$work configure smartermail-nlb.lua windows

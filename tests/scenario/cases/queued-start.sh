@@ -1,5 +1,5 @@
 #!/bin/bash
-# The start is given up after its timeout. Its job must be cancelled, or it would run beside server01.
+# A start times out in systemd's job queue. The job must be cancelled, or it would later cause a split brain.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 configure - <"$root/tests/policy/one-resource.lua"

@@ -15,4 +15,4 @@ return scenario "the old server still serves after the fence" {
 }
 END
 # The false fence lets two servers serve for a moment, so the scenario as a whole always fails.
-grep -q '^ *held  *server02 to serve' timeline || fail "server01 is left alone"
+grep -q '^  ok  *server02 to serve' timeline || fail "server01 was not stopped"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# For the half hour of its backup the active node answers everybody after a second or two. It keeps the service.
+# During a half-hour backup the active node takes a second or two for every response. The service must not move.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 configure postfix-floating-ip.lua

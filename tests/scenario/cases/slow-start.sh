@@ -4,7 +4,7 @@
 . "$(dirname "$0")/common"
 configure_database
 simulate <<'END'
-return scenario "the data have grown" {
+return scenario "a start takes 45 s" {
     set { failback = false },
     at(50, action_slow("service.start", 45)),
     at(60, failover { to = "server02", reason = "kernel update" }),

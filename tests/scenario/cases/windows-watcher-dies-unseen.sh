@@ -1,6 +1,6 @@
 #!/bin/bash
-# What baton-fencing(7) says that Windows does not cover: the watcher dies as its node falls silent. The simulator must
-# show the split brain, and not excuse it.
+# baton-fencing(7) documents a gap on Windows: the watcher dies just as its node becomes unreachable. The simulator must
+# report the resulting split brain.
 # shellcheck source=tests/scenario/cases/common
 . "$(dirname "$0")/common"
 configure smartermail-nlb.lua windows
@@ -11,4 +11,4 @@ return scenario "the watcher dies, and the node is cut off" {
     ends(200),
 }
 END
-grep -q 'broke  *no start while another node is not stopped' timeline || fail 'something else broke'
+grep -q '^  FAILED  no service start before all other nodes are stopped' timeline || fail 'something else failed'

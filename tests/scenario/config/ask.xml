@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Postfix and Dovecot are moved, and a failover waits for a person. -->
+<!-- Postfix and Dovecot are moved, and a failover needs approval. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A systemd unit without a port and without an address: only ssh can see it. -->
+<!-- A systemd unit without a port and without an address: only SSH can check it. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

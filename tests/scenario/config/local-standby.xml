@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Hot Postfix and Dovecot, the monitor on the standby itself. -->
+<!-- Hot Postfix and Dovecot, the controller on the standby itself. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

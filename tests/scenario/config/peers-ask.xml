@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A Baton on each of two servers, and a failover waits for a person. -->
+<!-- Two peers, and a failover needs approval. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

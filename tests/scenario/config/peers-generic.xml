@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A Baton on each of two servers, the baton in etcd; a systemd unit, no floating address. -->
+<!-- Two peers with etcd; a systemd unit, no floating address. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

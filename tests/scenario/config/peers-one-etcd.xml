@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A Baton on each of two servers, and the only member of etcd on server01. -->
+<!-- Two peers, and the only member of etcd on server01. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A Baton on each of two servers, with failsafe. The only member of etcd is on a third machine. -->
+<!-- Two peers, with failsafe. The only member of etcd is on a third machine. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

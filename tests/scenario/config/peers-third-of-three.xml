@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A Baton on each of two servers, with failsafe. etcd has a member on each, and one on a third machine. -->
+<!-- Two peers, with failsafe. etcd has a member on each, and one on a third machine. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

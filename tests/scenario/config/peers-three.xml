@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A Baton on each of three servers, the baton in etcd; Postfix and Dovecot hot. With failsafe. -->
+<!-- Three peers with etcd; Postfix and Dovecot hot. With failsafe. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A Baton on each of two servers, the baton in etcd; Postfix and Dovecot hot. Without failsafe. -->
+<!-- Two peers with etcd; Postfix and Dovecot hot. Without failsafe. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

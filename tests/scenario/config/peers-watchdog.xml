@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A Baton on each of two servers, the baton in etcd; Postfix and Dovecot cold; a hardware watchdog on each. -->
+<!-- Two peers with etcd; Postfix and Dovecot cold; a hardware watchdog on each. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

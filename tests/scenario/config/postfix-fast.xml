@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Hot Postfix and Dovecot, tuned to move in well under a second: a probe each 0.2 s, two count. -->
+<!-- Hot Postfix and Dovecot, tuned to move in well under a second: a probe every 0.2 s, fall = 2. -->
 <baton>
   <state directory="state"/>
   <control socket="control.sock"/>

@@ -1,4 +1,4 @@
--- The other controller finds the move in the store, and ends it when the lease of the first is over.
+-- The other controller finds the move in etcd, and finishes it when the first controller's lease has expired.
 return scenario "a controller dies in the middle of a move" {
     at(30, failover { to = "server02" }),
     at(step("grant", { ends = true, after = 0.004 }), kill_daemon "controller"),

@@ -1,5 +1,5 @@
--- A controller dies while its transaction is on the way, and the store carries that out for a dead one.
--- The group is nobody's until its lease is over, and no longer.
+-- A controller crashes while its transaction is in flight, and etcd still commits it. The group has no running
+-- controller until that lease expires.
 return scenario "a controller dies while it takes a group" {
     at(10, kill_daemon "controller", kill_daemon "controller2"),
     at(29, slow("controller", "store", 0.2, { one_way = true })),

@@ -1,6 +1,6 @@
--- The controller stands still between two commands of one step: the stop and the start of a restart. When it goes on,
--- the other controller has had the group for long, so the start must not be sent.
-return scenario "a step does not go on after its controller stood still" {
+-- The controller is suspended between the stop and the start of a restart. When it resumes, the other controller has
+-- taken the group, so the start must not be sent.
+return scenario "a step does not continue after its controller was suspended" {
     set { standby = "cold", restart_deadline = 120 },
     at(30, crash_service("server01", "postfix")),
     at(step("restart in place", { on = "server01", after = 0.04 }), hang "controller"),

@@ -1,5 +1,5 @@
--- A controller stands still in the middle of a move, and goes on when the other one has long ended that.
-return scenario "a controller that stood still starts nothing" {
+-- A controller is suspended during a move, and resumes long after the other controller has finished the move.
+return scenario "a controller that was suspended starts nothing" {
     at(30, failover { to = "server02" }),
     at(step("status", { on = "server01" }), hang "controller"),
     at(90, recover "controller"),

@@ -1,5 +1,5 @@
--- The store is put back to before a failover, and names server01 as active node again. The servers keep the
--- newer epoch, so nothing is started on the old word; a person says that the store is the right one.
+-- etcd is restored to its state before a failover, and names server01 as the active node again. The nodes keep the
+-- newer epoch, so the group is blocked until an operator resumes it.
 return scenario "the store is restored from a backup" {
     at(30, failover { to = "server02" }),
     at(40, lose_store()),

@@ -1,4 +1,4 @@
--- Without the store nobody moves anything, and the service runs on. What failed meanwhile is mended after.
+-- Without etcd nothing moves, and the service keeps running. A failure during the outage is handled afterwards.
 return scenario "the store is lost" {
     at(20, lose_store()),
     at(60, crash_service "server01", refuse_start "server01"),

@@ -1,6 +1,6 @@
--- Each finds the group free and its own: controller2 was alone when it looked, and its transaction is
--- slow. The store gives the group to one of them, and that one alone acts.
-return scenario "two take a group at once" {
+-- Both controllers try to take the free group: controller2 was alone when it read the keys, and its transaction is
+-- slow. etcd gives the group to one of them, and only that one acts.
+return scenario "two controllers take a group at once" {
     at(10, kill_daemon "controller", kill_daemon "controller2"),
     at(29, slow("controller2", "store", 0.3, { one_way = true })),
     at(30, start_daemon "controller2"),

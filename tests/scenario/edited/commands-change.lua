@@ -1,4 +1,4 @@
-return scenario "other commands wait for the next move" {
+return scenario "changed commands take effect at the next move" {
     at(60, reload { edit = "commands" }),
     at(100, failover { to = "server02" }),
     expect.serves("server01", { from = 20, to = 99 }),

@@ -1,4 +1,4 @@
--- Each start succeeds, but the list is never up as a whole. The move must end, so that another node gets its turn.
+-- Each start succeeds, but the resources never all run at once. The move must end, so that another node is tried.
 return scenario "the first unit crashes while the second one starts" {
     at(30, crash_loop("server02", "data"), slow_start("server02", 5, "db")),
     at(60, failover()),

@@ -1,4 +1,4 @@
-return scenario "the stop goes by the order of the start" {
+return scenario "resources stop in the reverse of their recorded start order" {
     at(60, reload { set = { units = "db data" } }),
     at(100, failover { to = "server02" }),
     expect.serves("server01", { from = 20, to = 99 }),

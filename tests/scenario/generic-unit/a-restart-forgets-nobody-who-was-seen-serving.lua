@@ -1,5 +1,5 @@
--- The standby was started by hand in the middle of a move, and fell silent before it could be stopped.
-return scenario "a restart forgets nobody who was seen serving" {
+-- The standby was started by hand during a move, and became unreachable before it could be stopped.
+return scenario "a node that was seen serving is remembered across a restart" {
     at(10, action_slow("service:licences.service.stop", 15, { on = "server01", times = 1 })),
     at(20, failover()),
     at(22, bring_up("server02", "service")),

@@ -1,4 +1,4 @@
--- The unit fails to start twice on the standby: a lock of the dead one is still there.
+-- The unit fails to start twice on the standby, because a lock of the crashed instance still exists.
 return scenario "a start fails twice and then works" {
     set { restarts = 0, failback = false },
     at(50, action_fails("service.start", { on = "server02", times = 2 })),

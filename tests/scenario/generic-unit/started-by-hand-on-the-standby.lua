@@ -1,5 +1,5 @@
--- Somebody starts the unit on the standby by hand. Without a floating address that is all it
--- takes to serve twice; Baton stops it within seconds.
+-- An operator starts the unit on the standby. Without a floating address this alone is a split brain, so Baton stops
+-- the unit within seconds.
 return scenario "started by hand on the standby" {
     at(60, bring_up("server02", "service")),
     expect.serves("server01", { from = 75, to = 200 }),

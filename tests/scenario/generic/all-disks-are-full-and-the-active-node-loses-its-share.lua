@@ -1,4 +1,4 @@
--- What is wrong on all servers alike is no reason to stay with what is wrong on one.
+-- A probe that fails on all nodes must not prevent a failover for a fault that only the active node has.
 return scenario "all disks are full, and the active node loses its share" {
     set { failback = false },
     at(30, fill_node_disk "server01", fill_node_disk "server02"),

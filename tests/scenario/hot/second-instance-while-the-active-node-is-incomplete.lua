@@ -1,4 +1,4 @@
--- Row 24: the active node has lost its address, and a node that can't take over has it.
+-- Row 24 of the decision table: the active node has lost its address, and a node that can't take over has it.
 return scenario "the address is moved by hand to a node in maintenance" {
     at(50, maintenance "server02"),
     at(55, action_fails("address.delete", { on = "server02" })),

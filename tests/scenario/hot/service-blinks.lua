@@ -1,6 +1,6 @@
--- As in moved/, for who restarts the mail service often and by hand: without the tripwire it may be
--- away for less time than three probes.
-return scenario "the service blinks" {
+-- With tripwire = false, a service that is down for less than three probe intervals causes no action. This suits sites
+-- that often restart the mail service by hand.
+return scenario "the service is briefly down" {
     set { every = 2, timeout = 1, fall = 3, tripwire = false },
     at(60,  crash_service "server01"),
     at(63,  recover_service "server01"),

@@ -1,5 +1,5 @@
--- The service ends its connections as it dies. With all as by default it is restarted in place, and
--- when that was tried, the standby takes over: each time the clients wait for less than a second.
+-- The crash closes the service's connections, so Baton detects it at once. By default the first crash causes a restart
+-- in place and the second a failover. Each outage is shorter than a second.
 return scenario "the service dies and is noticed at once" {
     at(60.5,  crash_service "server01"),
     at(120.5, crash_service "server01"),

@@ -1,5 +1,5 @@
--- The standby's services die, one a moment after the other, as when it has just booted and started neither. The
--- restart brings back both: the second would wait for a minute for one of its own.
+-- The standby's two services fail shortly after one another, as after a boot that started neither. One restart must
+-- start both, because a second restart would follow only a minute later.
 return scenario "the standby's services die one after the other" {
     at(60,   crash_service("server02", "dovecot")),
     at(60.7, crash_service("server02", "postfix")),

@@ -1,5 +1,4 @@
--- Hot standby: the mail service dies on the server that does not own the group. It is started
--- again there, so that the standby is one; clients do not notice.
+-- The mail service crashes on the hot standby, and is restarted there. Clients are not affected.
 return scenario "the service of the hot standby dies" {
     at(60, crash_service "server02"),
     expect.active("server01", { from = 20, to = 200 }),

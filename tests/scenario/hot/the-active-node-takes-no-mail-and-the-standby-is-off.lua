@@ -1,4 +1,4 @@
--- The probes fail on both, but not alike: a restart is all that is left to try.
+-- The probes fail on both nodes, but for different reasons, so a restart is still tried.
 return scenario "the active node takes no mail, and the standby is off" {
     at(30, crash "server02"),
     at(60, break_service "server01"),

@@ -1,5 +1,5 @@
--- The standby can't ping the gateway, so it is unhealthy. But the active node takes no mail any more: the worse place
--- is better than none.
+-- The standby is unhealthy because it can't ping the gateway. It still takes over, since the active node accepts no
+-- mail at all.
 return scenario "the only standby lacks its gateway, and the active node takes no mail" {
     set { failback = false },
     at(30, cut("server02", "gateway")),

@@ -1,4 +1,4 @@
--- The invariant of every run fails if server02 starts before server01 has synced the share.
+-- An invariant of the simulator fails if server02 starts before server01 has synced the share.
 return scenario "writes stay in the cache of the active node" {
     set { failback = false },
     at(50, delay_writes "server01"),

@@ -1,4 +1,4 @@
-return scenario "an automatic restart of one of two instances that Baton found is not Baton's doing" {
+return scenario "an automatic restart during an existing split brain is not blamed on Baton" {
     running { "server01", "server02" },
     at(0, slow_start("server01", 45)),
     at(20, crash_loop "server01"),

@@ -1,4 +1,4 @@
--- Nothing can be written on the active node any more. Whatever the service says of it, the probe of the disk knows.
+-- The active node's disk is full. The disk probe detects this, even if the service reports no error.
 return scenario "the active node's own disk is full" {
     set { failback = false },
     at(60, fill_node_disk "server01"),

@@ -1,6 +1,6 @@
--- The standby, the monitor on it, is cut off from everything. It sees nobody, not even the
--- gateway, and must not take the service for itself.
-return scenario "the monitor is cut off together with its server" {
+-- The controller runs on the standby, which loses its network. It can't reach the gateway either, so it must not start
+-- the service.
+return scenario "the controller is cut off together with its server" {
     set { fence = "hook" },
     at(60,  cut("server02", "server01"), cut("server02", "gateway"), cut("server02", "client")),
     at(300, restore_link("server02", "server01"), restore_link("server02", "gateway"),

@@ -1,5 +1,5 @@
--- The monitor runs on the standby: it takes over on its own machine.
-return scenario "the primary dies under the monitor's eyes" {
+-- The controller runs on the standby, and fails over to its own machine.
+return scenario "the primary dies, and the controller's own machine takes over" {
     set { fence = "hook", failback_after = 60 },
     at(60,  crash "server01"),
     at(300, recover "server01"),

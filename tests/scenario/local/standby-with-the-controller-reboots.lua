@@ -1,6 +1,5 @@
--- The monitor runs on the standby, and that is rebooted for a patch. Nobody watches meanwhile; the
--- service on the other server must not notice.
-return scenario "the standby with the monitor reboots" {
+-- The controller runs on the standby, which is rebooted. The service on the primary must not be affected.
+return scenario "the standby with the controller reboots" {
     at(60,  crash "server02"),
     at(180, recover "server02"),
     expect.serves("server01", { from = 10, to = 300 }),

@@ -1,4 +1,4 @@
--- The mail service takes connections and answers nothing, and a restart changes nothing: it is moved.
+-- The mail service accepts connections but does not respond, even after a restart, so it is moved.
 return scenario "a hang that no restart cures" {
     set { failback = false },
     at(60, jam_service "server01"),

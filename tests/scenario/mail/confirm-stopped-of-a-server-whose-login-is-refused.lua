@@ -1,5 +1,5 @@
--- Nobody can look at server01, so the operator takes it for dead. But it answers its clients:
--- the confirm-stopped is refused, or two would serve. Once the server is off, it is accepted.
+-- Logins to server01 fail, so the operator assumes that it is dead. It still serves clients, so confirm-stopped is
+-- refused, to prevent a split brain. The command is accepted once the server is off.
 return scenario "a confirm-stopped of a server whose login is refused" {
     set { fence = "none" },
     at(60,  refuse_login "server01"),

@@ -1,4 +1,4 @@
--- Killed when the first start has ended.
+-- batond is killed when the first start step of a failover has ended.
 return scenario "the daemon is killed after a start" {
     set { restarts = 0, failback = false },
     at(60, crash_service "server01"),

@@ -1,5 +1,5 @@
--- The active node's own disk is full. Its mail service greets as ever and takes no mail, which no restart cures: the service
--- moves.
+-- The active node's disk is full. Its mail service sends a greeting but accepts no mail, even after a restart, so the
+-- service moves.
 return scenario "the active node takes no mail" {
     set { failback = false },
     at(60, break_service "server01"),

@@ -1,5 +1,5 @@
--- The name server is dead, and the mail servers greet after 10 s, on every server. Mail programs wait for that: nothing
--- is restarted, and nothing moved.
+-- DNS is down, so all mail servers send their greeting after 10 s. Mail clients wait that long, so nothing is restarted
+-- or moved.
 return scenario "the mail service is slow everywhere" {
     at(60,  slow_service "server01", slow_service "server02"),
     at(300, recover_service "server01", recover_service "server02"),

@@ -1,5 +1,5 @@
--- The copy is still in time. But server02 has heard a newer order since: the stop.
-return scenario "an order arrives once more after the next move" {
+-- A duplicate of the start arrives before its deadline, but server02 has received a newer operation since: the stop.
+return scenario "a duplicate operation arrives after the next move" {
     at(29, action_twice("service.start", 20, { on = "server02", times = 1 })),
     at(30, failover { to = "server02" }),
     at(45, failover { to = "server01" }),

@@ -1,5 +1,5 @@
--- An operator pauses in a planned move, and the daemon is killed and started again. What the move had stopped is given
--- back: that is its end, and a pause begins after it.
+-- An operator pauses during a planned move, and batond is killed and restarted. The resources that the move had stopped
+-- are started again before the pause takes effect.
 return scenario "paused, and restarted, in the middle of a stop" {
     at(60,   failover { reason = "update" }),
     at(60.2, pause { reason = "wait" }),

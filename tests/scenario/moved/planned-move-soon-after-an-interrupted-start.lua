@@ -1,5 +1,5 @@
--- The daemon was killed as it started the service. That start may go on for as long as it had time, so what it started
--- could not be confirmed stopped: a planned move is refused until then, and costs no outage.
+-- batond was killed during a start. That start may continue until its deadline, so the node can't be confirmed stopped
+-- before then. A planned move is refused meanwhile, without an outage.
 return scenario "a planned move soon after an interrupted start" {
     set { failback = false },
     at(60, failover { to = "server02", reason = "update" }),

@@ -1,5 +1,5 @@
--- The standby cannot start what has failed on the primary. The move fails, and the
--- primary, whose service only needed a start, gets it back.
+-- The service crashes on the primary and can't start on the standby. The failover fails, and the service is started on
+-- the primary again.
 return scenario "the service refuses to start on the standby" {
     set { restarts = 0, failback = false },
     at(50, refuse_start "server02"),

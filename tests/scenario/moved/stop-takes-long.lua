@@ -1,4 +1,4 @@
--- A database that writes its cache out before it stops: eight seconds, and it is given them.
+-- A database needs eight seconds to flush its cache before it stops. The move waits for it.
 return scenario "a stop takes long" {
     set { failback = false },
     at(50, action_slow("service.stop", 8, { on = "server01" })),

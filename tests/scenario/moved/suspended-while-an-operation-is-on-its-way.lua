@@ -1,4 +1,4 @@
--- The uptime of server02 stands still, so the last moment of the start has not passed there.
+-- The uptime of server02 stands still while it is suspended, so the deadline of the start has not passed on that node.
 return scenario "a virtual machine is suspended while its start is on the way" {
     set { fence = "none", start_attempts = 1 },
     at(29,  action_late("service.start", 170, { on = "server02", times = 1 })),

@@ -1,5 +1,4 @@
--- The service takes its time to start on the next server, and that one dies in the middle of it. It is fenced, and
--- the start is not waited for.
+-- The target of a failover crashes during a slow start. It is fenced without waiting for the start to time out.
 return scenario "the next server dies in a long start" {
     set { fence = "hook", failback = false, restarts = 0 },
     at(50, action_slow("service.start", 25, { on = "server02" })),

@@ -1,4 +1,4 @@
--- The file server is back, and the service needs another minute and a half for its locks. It is left alone.
+-- After the file server is back, the service needs 90 s more to recover its locks. Baton must not stop it.
 return scenario "the service recovers after the share" {
     set { fence = "hook" },
     at(60,  lose_share()),

@@ -1,4 +1,4 @@
-return scenario "an order that the switch accepts and ignores moves nothing, and what a person switches off stays off" {
+return scenario "a power-off that is accepted and ignored moves nothing; a server that is off stays off" {
     at(0, action_lies "server01.power.off"),
     at(60, hang "server01"),
     expect.blocked("unconfirmed", { from = 120, to = 199 }),

@@ -2,7 +2,7 @@ return scenario "the fence does not rely on a watcher that the last status has n
     at(59, action_fails "watcher.arm"),
     at(60, hang_watcher "server01"),
     at(70, cut("controller", "server01")),
-    expect.logged "the watcher is not armed",
-    expect.not_logged "server02 is granted the baton",
+    expect.logged "the self-fencing watcher is not armed",
+    expect.not_logged "server02 is granted ownership",
     ends(400),
 }

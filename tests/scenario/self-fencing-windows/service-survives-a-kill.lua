@@ -3,6 +3,6 @@ return scenario "the watcher is no fence for a service that has survived a kill,
     at(60, hang_service("server01", "MailService")),
     at(900, cut("controller", "server01")),
     expect.logged "a resource has survived a kill",
-    expect.not_logged "server02 is granted the baton",
+    expect.not_logged "server02 is granted ownership",
     ends(2400),
 }

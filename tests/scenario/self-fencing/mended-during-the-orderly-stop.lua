@@ -1,4 +1,4 @@
-return scenario "a watcher that is stopping gets a new grant, and does not reset a node that the controller reaches" {
+return scenario "a stopping watcher gets a new grant, and does not reset a node that the controller reaches" {
     at(10, survive_kill "server01"),
     at(60, cut("controller", "server01")),
     at(70, restore_link("controller", "server01")),

@@ -3,7 +3,7 @@ return scenario "a node that answers just before its lease ends is not reset, al
     at(61, action_slow("watcher.arm", 6)),
     at(75, restore_link("controller", "server01")),
     at(90, restore_link("share", "server01")),
-    expect.logged { "is revoked", "gets a new grant" },
+    expect.logged { "is revoked", "gets a new lease" },
     expect.not_logged "the watcher resets",
     expect.serves("server01", { at = 130 }),
 }

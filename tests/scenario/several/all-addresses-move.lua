@@ -1,4 +1,4 @@
--- Clients count as served only if they get an answer at each address.
+-- Clients count as served only if they get a response at each address.
 return scenario "all addresses move, and come back" {
     set { failback = false },
     at(60,  failover { to = "server02", reason = "kernel update" }),

@@ -7,6 +7,6 @@ return scenario "a dead server is cut off the share, and gets it back after its 
     at(100, kill_daemon()),
     at(110, recover "server01"),
     at(120, start_daemon()),
-    expect.logged("give the share back on server01: ok", { by = 200 }),
+    expect.logged("restore share access on server01: ok", { by = 200 }),
     expect.standby("server01", { by = 230 }),
 }

@@ -1,5 +1,5 @@
--- SmarterMail takes minutes to stop, longer than it is given: the planned move is called off. The
--- clients get their address back at once, not only when a restart of the service has failed as well.
+-- SmarterMail takes minutes to stop and misses its deadline, so the planned move is cancelled. The address must be
+-- restored at once, without waiting for a restart of the service to fail too.
 return scenario "a stop takes longer than its deadline" {
     set { failback = false },
     at(60, action_slow("service.stop", 200, { on = "server01" })),

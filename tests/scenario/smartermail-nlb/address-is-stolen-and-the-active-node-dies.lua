@@ -1,4 +1,4 @@
--- The monitor may be the only one that another machine misleads. A dead active node is replaced all the same.
+-- The address conflict may affect only the controller, so it must not prevent a failover from a dead active node.
 return scenario "the address is stolen, and the active node dies" {
     set { fence = "hook" },
     at(60,  steal_address()),

@@ -1,5 +1,5 @@
--- All ports answer, but the API says that a service which must run does not: restarted in place.
-return scenario "the API says that a service is down" {
+-- All ports respond, but the API reports that a required service is not running. SmarterMail is restarted in place.
+return scenario "the API reports that a service is down" {
     set { failback = false },
     at(120, bring_down("server01", "api")),
     at(step("restart in place", { on = "server01" }), bring_up("server01", "api")),

@@ -1,5 +1,5 @@
--- Somebody stops the cluster's node on the active node: nobody reaches the mail there any more, and it is
--- started again in place.
+-- An operator stops the NLB node on the active server, so clients can't reach it. The NLB node is started again in
+-- place.
 return scenario "the cluster's node is stopped by hand" {
     set { failback = false },
     at(60, bring_down("server01", "address")),

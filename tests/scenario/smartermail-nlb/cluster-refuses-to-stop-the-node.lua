@@ -1,5 +1,4 @@
--- The remote procedure call fails that stops the NLB node. The planned move is called off, and web mail and
--- mail go on as if nothing had been asked.
+-- The RPC that stops the NLB node fails. The planned move is cancelled, and mail and web mail are not affected.
 return scenario "the cluster refuses to stop the node" {
     set { failback = false },
     at(50, action_fails("address.delete", { on = "server01" })),

@@ -1,5 +1,4 @@
--- The licence is about to run out: an alert, and once only. The other server has the same licence, so
--- nothing moves.
+-- The licence is about to expire, which raises one alert. The other server has the same licence, so nothing moves.
 return scenario "the licence runs out" {
     set { failback = false, licence_every = 60 },
     at(120, bring_down("server01", "licence")),

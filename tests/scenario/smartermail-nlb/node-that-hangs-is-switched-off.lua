@@ -1,5 +1,4 @@
--- The primary hangs: no other server can stop its part of the cluster, so the next level of the
--- fence has to do it.
+-- The primary hangs, so no other server can stop its NLB node. The next fence level must switch it off.
 return scenario "a server that hangs is switched off" {
     set { failback = false, fence = "hook", restarts = 0 },
     at(60, hang "server01"),

@@ -1,4 +1,4 @@
--- Cluster node, pool and service stop on one server, and start on the other; there and back.
+-- The NLB node, the application pool and the service move to the other server and back.
 return scenario "a planned move of the cluster" {
     set { failback = false },
     at(60, failover { to = "server02", reason = "kernel update" }),

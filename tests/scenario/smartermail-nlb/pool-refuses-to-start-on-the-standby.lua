@@ -1,5 +1,5 @@
--- The application pool refuses to start on server02 (its identity's password has expired): what was
--- started there is stopped again, in the document's order, and server01 goes on.
+-- The application pool can't start on server02, because its identity's password has expired. The resources started
+-- there are stopped in the order that SmarterTools documents, and server01 serves again.
 return scenario "the application pool refuses to start on the standby" {
     set { failback = false },
     at(30, refuse_start("server02", "pool-SmarterMail")),

@@ -1,5 +1,5 @@
--- The mail service dies and does not start again: restarted once, then everything goes to server02, in
--- the order of the document's scripts.
+-- The mail service crashes, and one restart fails. All resources then move to server02, in the order of SmarterTools'
+-- failover scripts.
 return scenario "the service dies, and moves in the document's order" {
     set { failback = false, restarts = 1 },
     at(60, refuse_start("server01", "MailService"), crash_service("server01", "MailService")),

@@ -1,4 +1,4 @@
--- For those who want the address last: nobody reaches a server on which nothing answers yet.
+-- With order = "service-first" the address comes last, so clients never reach a server whose service is still starting.
 return scenario "the service first, then the address" {
     set { failback = false, order = "service-first" },
     at(60, failover { to = "server02", reason = "try it" }),

@@ -4,7 +4,7 @@ return scenario "the share of SmarterMail is gone everywhere" {
     set { failback = false },
     at(60,  lose_share "server01", lose_share "server02"),
     at(300, restore_share "server01", restore_share "server02"),
-    expect.logged "share failed on all nodes: there is no better place",
+    expect.logged "share failed on all nodes: a move would not help",
     expect.owner("server01", { from = 20 }),
     expect.active("server01", { by = 360 }),
     expect.never "a move",

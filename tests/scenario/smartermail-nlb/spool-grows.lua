@@ -1,5 +1,4 @@
--- The spool grows: messages come in and none goes out. It lies on the share and is as long on the other
--- server; a person has to look. An alert, and nothing moves.
+-- The spool grows because no message is delivered. It is on the share, so a move would not help. Baton raises an alert.
 return scenario "the spool grows" {
     set { failback = false },
     at(120, bring_down("server01", "spool")),

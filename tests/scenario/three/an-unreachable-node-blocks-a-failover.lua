@@ -1,4 +1,5 @@
--- Row 44: the active node is unhealthy and server02 could take over, but server03 may run the service.
+-- Row 44 of the decision table: the active node is unhealthy and server02 could take over, but server03 may run the
+-- service.
 return scenario "an unreachable node blocks a failover" {
     set { failback = false, share_every = 5, fence = "none" },
     at(55, action_fails("address.delete", { on = "server03" })),

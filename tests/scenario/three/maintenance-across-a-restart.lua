@@ -1,4 +1,4 @@
--- The daemon is killed while it moves the service away for a maintenance. The next one knows of it.
+-- batond is killed while it moves the service away for a maintenance. The maintenance must survive the restart.
 return scenario "maintenance of the active node across a restart" {
     at(60, maintenance "server01"),
     at(step("grant", { on = "server02" }), kill_daemon { restart = 5, records = "kept" }),

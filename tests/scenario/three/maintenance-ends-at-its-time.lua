@@ -7,7 +7,7 @@ return scenario "a maintenance ends at its time" {
     at(400, maintenance("server02", { reason = "more disks" })),
     expect.logged("refused: the maintenance can't end at", { from = 30, to = 31 }),
     expect.degraded("server02", { from = 170, to = 299 }),
-    expect.logged("end of maintenance as planned", { from = 299, to = 301 }),
+    expect.logged("maintenance has reached its planned end time", { from = 299, to = 301 }),
     expect.standby("server02", { from = 320, to = 399 }),
     expect.degraded("server02", { from = 410, to = 500 }),
     expect.never "a move",

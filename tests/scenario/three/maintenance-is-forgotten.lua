@@ -1,5 +1,5 @@
--- The clock is set ahead so that the story need not last for days. A reminder comes after 4 h and then once a day,
--- a restart does not repeat it, and a maintenance that has an end gets none.
+-- The clock is set ahead so that the scenario need not last for days. A reminder is sent after 4 h and then once a day.
+-- A restart does not repeat it, and a maintenance with an end time gets none.
 return scenario "a maintenance is forgotten" {
     at(30,  maintenance("server02", { reason = "new disks" })),
     at(30,  maintenance("server03", { reason = "new board", ends = 3 * 86400 })),

@@ -1,6 +1,6 @@
--- The third server was seen stopped and is then out of sight. It cannot have started by itself, so
--- it does not stand in the way of a failover.
-return scenario "the third server is out of sight" {
+-- The third server was seen stopped and then becomes unreachable. It can't have started the service by itself, so it
+-- does not block a failover.
+return scenario "the third server is unreachable" {
     set { restarts = 0, fence = "none", failback = false },
     at(60,  cut("controller", "server03")),
     at(120, crash_service "server01"),

@@ -1,4 +1,4 @@
--- The operation has one slot, but a slow stop on one standby must not protect an instance on the other.
+-- A group runs one operation at a time, but a slow stop on one standby must not delay the stop on the other.
 return scenario "both standbys start the service, and the first one stops slowly" {
     set { standby = "cold" },
     at(50, slow_stop("server02", 45)),

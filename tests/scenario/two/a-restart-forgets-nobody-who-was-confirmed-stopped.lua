@@ -1,5 +1,5 @@
--- After a pause the record does not say who is out. What a person says then is remembered.
-return scenario "a restart forgets nobody who was confirmed stopped" {
+-- After a pause the journal records no node as clear. A later confirm-stopped must be recorded.
+return scenario "a confirm-stopped is remembered across a restart" {
     at(20, pause()),
     at(25, crash "server02"),
     at(30, crash "server01"),

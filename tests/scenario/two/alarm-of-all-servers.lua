@@ -1,5 +1,5 @@
--- Said of every server alike it is no reason to move: there is no better place.
-return scenario "the monitoring system says that every server is down" {
+-- An alarm for every server causes no move, since a move would not help.
+return scenario "the monitoring system reports every server as down" {
     set { alerts = "command" },
     at(60, alert.down "server02"),
     at(70, alert.down "server01"),

@@ -1,5 +1,5 @@
--- The breaker trips: both servers are off. The standby comes back first; the primary is certified
--- off by the fence, and the standby serves.
+-- Both servers lose power. The standby boots first, and takes over after the fence has confirmed that the primary is
+-- off.
 return scenario "both servers die" {
     set { fence = "hook", failback_after = 60 },
     at(60,  crash "server01", crash "server02"),

@@ -1,5 +1,4 @@
--- The power comes back for all of them at once: both servers and the monitor boot together, and
--- each could think that it was the primary. One serves, the one that the record leads to.
+-- After a power cut both servers and the controller boot together. The node that the journal names as the owner serves.
 return scenario "everything restarts at once" {
     set { fence = "hook" },
     at(60,  kill_daemon {}, crash "server01", crash "server02"),

@@ -1,5 +1,5 @@
--- The port of the active server is learned anew by the switch: half a second without packets. That is no
--- reason to cut the power of a healthy server.
+-- The switch drops the active server's packets for half a second while it relearns the port. This must not cause a
+-- fence.
 return scenario "half a second without network" {
     set { fence = "hook" },
     at(600.0, cut("controller", "server01"), cut("client", "server01"), cut("server02", "server01")),

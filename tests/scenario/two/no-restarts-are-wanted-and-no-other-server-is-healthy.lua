@@ -1,5 +1,5 @@
--- Restarts in place are switched off, for a move is quicker. The standby lacks the share when the service dies: there
--- is no place to move to, and the service is started where it is.
+-- Restarts in place are disabled, and the standby has no share when the service crashes. No node can take over, so the
+-- service is still started on the same node.
 return scenario "no restarts are wanted, and no other server is healthy" {
     set { restarts = 0 },
     at(20,  lose_share "server02"),

@@ -1,5 +1,5 @@
--- The journal knows that the standby had no right to serve. Nobody has to confirm that again.
-return scenario "the power blinks while the standby is off" {
+-- The journal records that the standby was clear, so no operator has to confirm that after the restart.
+return scenario "a short power cut while the standby is off" {
     at(30, pause()),
     at(40, resume()),
     at(60, crash "server02"),

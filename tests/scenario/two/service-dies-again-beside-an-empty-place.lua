@@ -1,5 +1,5 @@
--- The standby is in maintenance, and the service dies twice within ten minutes. The restarts in place are used up, and
--- nobody else can take over: it is started all the same.
+-- The standby is in maintenance, and the service crashes twice within ten minutes. The restart attempts are used up,
+-- but no node can take over, so the service is restarted anyway.
 return scenario "the service dies again, and no other server is there" {
     at(30,  maintenance("server02", { reason = "new disks" })),
     at(60,  crash_service "server01"),

@@ -1,5 +1,4 @@
--- The standby dies as it takes over from a dead primary. Nobody is left; the first of the two to
--- come back must end up serving without a person.
+-- The standby crashes as it takes over from a dead primary. The first node to boot must serve without an operator.
 return scenario "the standby dies during the failover" {
     set { fence = "hook", failback = false },
     at(60,  crash "server01"),

@@ -1,5 +1,5 @@
--- The share breaks on the standby, and a minute later the primary's service dies for good.
--- There is no good place left; when one comes, it is taken without a person.
+-- The standby loses the share, and a minute later the primary's service fails permanently. The standby takes over
+-- automatically when its share is back.
 return scenario "two faults at once" {
     set { restarts = 0, failback = false },
     at(60,  lose_share "server02"),

@@ -1,4 +1,4 @@
-/* What monitoring systems send: as they do, and as they should not. */
+/* Tests the parsing of valid and malformed alerts from monitoring systems. */
 #include "api/alert_read.h"
 #include "unit.h"
 
@@ -18,15 +18,15 @@ static const struct site site = {
 static struct alert_list list;
 static struct baton_error error;
 
-static enum baton_err take(const char *type, const char *body)
+static enum baton_err parse_body(const char *type, const char *body)
 {
     error.text[0] = '\0';
-    return alert_read_body(type, body, strlen(body), &site, &list, &error);
+    return alert_parse_body(type, body, strlen(body), &site, &list, &error);
 }
 
-static void ck_taken(const char *type, const char *body, int count)
+static void ck_parsed(const char *type, const char *body, int count)
 {
-    ck_assert_msg(take(type, body) == BATON_OK, "%s: %s", body, error.text);
+    ck_assert_msg(parse_body(type, body) == BATON_OK, "%s: %s", body, error.text);
     ck_assert_int_eq(list.count, count);
 }
 
@@ -40,13 +40,13 @@ static void ck_alert(int i, enum alert_status status, int node, const char *name
 
 static void ck_refused(const char *type, const char *body, const char *part)
 {
-    ck_assert_msg(take(type, body) != BATON_OK, "%s: not refused", body);
+    ck_assert_msg(parse_body(type, body) != BATON_OK, "%s: not refused", body);
     ck_assert_msg(strstr(error.text, part) != NULL, "%s: %s", body, error.text);
     ck_assert_int_eq(list.count, 0);
     ck_assert_ptr_null(list.alert);
 }
 
-/* As Alertmanager 0.25 sends it, but for names and addresses. */
+/* A webhook body captured from Alertmanager 0.25, with names and addresses replaced. */
 static const char webhook[] =
     "{\"receiver\":\"baton\",\"status\":\"firing\",\"alerts\":["
     "{\"status\":\"firing\",\"labels\":{\"alertname\":\"MailDown\",\"instance\":\"10.9.0.1:25\","
@@ -62,23 +62,23 @@ static const char webhook[] =
     "\"externalURL\":\"http://am:9093\",\"version\":\"4\",\"groupKey\":\"{}:{}\","
     "\"truncatedAlerts\":0}";
 
-TEST(the_webhook_of_alertmanager)
+TEST(alertmanager_webhook_is_parsed)
 {
-    ck_taken("application/json", webhook, 2);
+    ck_parsed("application/json", webhook, 2);
     ck_alert(0, ALERT_DOWN, 0, "MailDown#5f2a9c0122334455", "port 25 is silent");
     ck_assert_str_eq(list.alert[0].by, "Alertmanager");
     ck_assert_int_eq(list.alert[0].since_ms, 1797552600123);
     ck_alert(1, ALERT_CLEAR, 1, "WebDown#aa", "");
     ck_assert_int_eq(list.alert[1].since_ms, 1797553800000);
     alert_list_free(&list);
-    ck_taken("application/json", "{\"version\":\"4\",\"alerts\":[]}", 0);
+    ck_parsed("application/json", "{\"version\":\"4\",\"alerts\":[]}", 0);
     alert_list_free(&list);
 }
 
-/* On a terminal an escape sequence is a command, in UTF-8 that of Latin-1, too. */
-TEST(what_it_says_is_text_on_a_terminal)
+/* Terminals execute escape sequences, including C1 controls encoded as UTF-8. */
+TEST(control_characters_are_replaced)
 {
-    ck_taken(
+    ck_parsed(
         "application/json",
         "{\"alerts\":[{\"status\":\"firing\",\"labels\":{\"alertname\":\"a\\u001b[2J\"},"
         "\"annotations\":{\"summary\":\"b\\u009b2Jc\\u0007\\nd\"}}]}",
@@ -87,11 +87,11 @@ TEST(what_it_says_is_text_on_a_terminal)
     alert_list_free(&list);
 }
 
-TEST(the_form_of_prtg)
+TEST(prtg_form_is_parsed)
 {
     static const char form[] = "application/x-www-form-urlencoded";
 
-    ck_taken(
+    ck_parsed(
         form,
         "access_token=x&source=PRTG&status=Down&host=10.9.0.1&name=2041&text=SMTP: timeout+(100 "
         "%25), "
@@ -100,24 +100,26 @@ TEST(the_form_of_prtg)
     ck_alert(0, ALERT_DOWN, 0, "2041", "SMTP: timeout (100 %), 95 % lost");
     ck_assert_str_eq(list.alert[0].by, "PRTG");
     alert_list_free(&list);
-    ck_taken(form, "laststatus=Up&device=SERVER02&message=ok\r\n", 1);
+    ck_parsed(form, "laststatus=Up&device=SERVER02&message=ok\r\n", 1);
     ck_alert(0, ALERT_CLEAR, 1, "", "ok");
     alert_list_free(&list);
-    ck_taken(NULL, "status=Down+ended+%28now%3A+Up%29&host=server01.example.com", 1);
+    ck_parsed(NULL, "status=Down+ended+%28now%3A+Up%29&host=server01.example.com", 1);
     ck_alert(0, ALERT_CLEAR, 0, "", "");
     alert_list_free(&list);
-    ck_taken(form, "status=Warning&host=server01", 1);
+    ck_parsed(form, "status=Warning&host=server01", 1);
     ck_alert(0, ALERT_NEITHER, 0, "", "");
     alert_list_free(&list);
-    ck_taken(form, "status=%laststatus&host=%host&text=%message", 1); /* "Send test notification" */
+    ck_parsed(
+        form, "status=%laststatus&host=%host&text=%message", 1); /* "Send test notification" */
     ck_alert(0, ALERT_NEITHER, GROUP_NOBODY, "", "%message");
     alert_list_free(&list);
-    ck_taken(form, "status=Down&host=%host", 1); /* no alarm of the service itself */
+    /* must not count as an alarm for the whole service */
+    ck_parsed(form, "status=Down&host=%host", 1);
     ck_alert(0, ALERT_NEITHER, GROUP_NOBODY, "", "");
     alert_list_free(&list);
 }
 
-TEST(what_prtg_calls_states)
+TEST(prtg_states_map_to_alert_statuses)
 {
     static const struct {
         const char *text;
@@ -141,19 +143,19 @@ TEST(what_prtg_calls_states)
     for (i = 0; i < sizeof states / sizeof states[0]; i++) {
         enum alert_status status = ALERT_NEITHER;
 
-        ck_assert_msg(alert_read_status(states[i].text, &status), "%s", states[i].text);
+        ck_assert_msg(alert_parse_status(states[i].text, &status), "%s", states[i].text);
         ck_assert_msg(status == states[i].status, "%s: %d", states[i].text, status);
     }
 }
 
-TEST(the_requests_of_solarwinds)
+TEST(solarwinds_requests_are_parsed)
 {
-    ck_taken(
+    ck_parsed(
         "application/x-www-form-urlencoded",
         "source=SolarWinds&status=down&host=2001:db8::3&name=17&text=Node is down", 1);
     ck_alert(0, ALERT_DOWN, 2, "17", "Node is down");
     alert_list_free(&list);
-    ck_taken(
+    ck_parsed(
         "text/plain",
         "{\"NodeName\":\"server01\",\"AlertID\":\"17\",\"AlertMessage\":\"well\",\"status\":"
         "\"Reset\","
@@ -163,27 +165,27 @@ TEST(the_requests_of_solarwinds)
     alert_list_free(&list);
 }
 
-TEST(plain_json)
+TEST(plain_json_is_parsed)
 {
-    ck_taken(NULL, " {\"status\":\"down\",\"node\":\"server01\",\"text\":\"a\\nb\"}", 1);
+    ck_parsed(NULL, " {\"status\":\"down\",\"node\":\"server01\",\"text\":\"a\\nb\"}", 1);
     ck_alert(0, ALERT_DOWN, 0, "", "a b");
     ck_assert_int_eq(list.alert[0].since_ms, 0);
     alert_list_free(&list);
-    ck_taken(NULL, "{\"status\":\"down\",\"since\":\"2026-02-30T00:00:00Z\"}", 1);
+    ck_parsed(NULL, "{\"status\":\"down\",\"since\":\"2026-02-30T00:00:00Z\"}", 1);
     ck_assert_int_eq(list.alert[0].since_ms, 0);
     alert_list_free(&list);
-    ck_taken(NULL, "{\"status\":\"down\",\"name\":17}", 1);
+    ck_parsed(NULL, "{\"status\":\"down\",\"name\":17}", 1);
     ck_alert(0, ALERT_DOWN, GROUP_NOBODY, "17", "");
     alert_list_free(&list);
-    ck_taken("application/json; charset=utf-8", "{\"status\":\"clear\"}", 1);
+    ck_parsed("application/json; charset=utf-8", "{\"status\":\"clear\"}", 1);
     ck_alert(0, ALERT_CLEAR, GROUP_NOBODY, "", "");
     alert_list_free(&list);
-    ck_taken(NULL, "\xEF\xBB\xBF{\"status\":\"down\",\"node\":\"server02\"}", 1);
+    ck_parsed(NULL, "\xEF\xBB\xBF{\"status\":\"down\",\"node\":\"server02\"}", 1);
     ck_alert(0, ALERT_DOWN, 1, "", "");
     alert_list_free(&list);
 }
 
-TEST(what_is_wrong_is_refused_with_a_right_one)
+TEST(malformed_alert_is_refused_with_an_example)
 {
     static const char right[] = "{\"status\":\"down\",\"node\":\"server01\",\"text\":\"why\"}";
     static const struct {
@@ -207,10 +209,11 @@ TEST(what_is_wrong_is_refused_with_a_right_one)
         {NULL, "{\"alerts\":[{\"status\":\"firing\"}]}", "\"labels\""},
         {NULL, "{\"status\":\"down\",\"node\":\"server99\"}",
          "no node \"server99\"; it has: server01"},
-        {NULL, "{\"status\":\"down\",\"node\":[\"server02\"]}", "\"node\" must be a text"},
-        {NULL, "{\"status\":\"down\",\"Host\":{\"name\":\"server02\"}}", "\"Host\" must be a text"},
+        {NULL, "{\"status\":\"down\",\"node\":[\"server02\"]}", "\"node\" must be a string"},
+        {NULL, "{\"status\":\"down\",\"Host\":{\"name\":\"server02\"}}",
+         "\"Host\" must be a string"},
         {NULL, "{\"alerts\":[{\"status\":\"firing\",\"labels\":{\"instance\":[\"10.9.0.1\"]}}]}",
-         "\"instance\" must be a text"},
+         "\"instance\" must be a string"},
         {NULL, "status=down&node=nas01", "no node \"nas01\""},
     };
     size_t i;
@@ -220,7 +223,7 @@ TEST(what_is_wrong_is_refused_with_a_right_one)
     }
 }
 
-TEST(there_is_an_end_of_it)
+TEST(oversized_input_is_handled_safely)
 {
     static char body[64 * 1024];
     size_t used = (size_t)snprintf(body, sizeof body, "{\"alerts\":[0");
@@ -236,11 +239,11 @@ TEST(there_is_an_end_of_it)
     memset(body, '&', sizeof body - 1);
     /* NOLINTNEXTLINE(bugprone-not-null-terminated-result) */
     memcpy(body, "status=down", strlen("status=down"));
-    ck_taken(NULL, body, 1);
+    ck_parsed(NULL, body, 1);
     alert_list_free(&list);
 }
 
-TEST(a_server_is_known_by_its_name_and_its_address)
+TEST(node_is_found_by_name_or_address)
 {
     static const struct {
         const char *text;
@@ -267,7 +270,7 @@ TEST(a_server_is_known_by_its_name_and_its_address)
 
     for (i = 0; i < sizeof names / sizeof names[0]; i++) {
         ck_assert_msg(
-            alert_read_node(names[i].text, &site) == names[i].node, "%s is node %d", names[i].text,
-            alert_read_node(names[i].text, &site));
+            alert_find_node(names[i].text, &site) == names[i].node, "%s is node %d", names[i].text,
+            alert_find_node(names[i].text, &site));
     }
 }

@@ -1,4 +1,5 @@
-/* The control socket and the API answer. */
+/* Tests that the control socket and the HTTPS API respond while allocations and system calls
+ * fail. */
 #include "api/http/internal.h"
 #include "api/tokens.h"
 #include "fixtures/bad_calls.h"
@@ -43,16 +44,16 @@ static void stop_control(void)
     rmdir(folder);
 }
 
-/* The daemon's part, while the test asks. */
-static void turn(void)
+/* Runs one iteration of the daemon's event loop with fault injection enabled. */
+static void run_loop_once(void)
 {
-    bad_calls_spare(false);
+    bad_calls_suspend(false);
     event_base_loop(base, EVLOOP_NONBLOCK);
-    bad_calls_spare(true);
+    bad_calls_suspend(true);
 }
 
-/* An answer, or the end of the connection: never silence. */
-static enum baton_err ask(const char *request, struct baton_error *error)
+/* Sends a request on the control socket. Fails if the daemon neither responds nor closes. */
+static enum baton_err send_request(const char *request, struct baton_error *error)
 {
     static char answer[1 << 18];
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -60,7 +61,7 @@ static enum baton_err ask(const char *request, struct baton_error *error)
     ssize_t n = 1;
     int fd;
 
-    bad_calls_spare(true);
+    bad_calls_suspend(true);
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     snprintf(address.sun_path, sizeof address.sun_path, "%s/control.sock", folder);
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
@@ -68,10 +69,10 @@ static enum baton_err ask(const char *request, struct baton_error *error)
     ck_assert_int_eq(write(fd, request, strlen(request)), (ssize_t)strlen(request));
     for (int i = 0; n != 0 && (used < 2 || memcmp(answer + used - 2, "}\n", 2) != 0); i++) {
         if (i == 1000) {
-            bad_calls_print();
+            bad_calls_print_last();
             ck_abort_msg("no answer to %s", request);
         }
-        turn();
+        run_loop_once();
         n = read(fd, answer + used, sizeof answer - used - 1);
         used += n > 0 ? (size_t)n : 0;
         if (n < 0 && errno == ECONNRESET) {
@@ -82,10 +83,10 @@ static enum baton_err ask(const char *request, struct baton_error *error)
         }
     }
     close(fd);
-    for (int i = 0; i < 5; i++) { /* it sees that */
-        turn();
+    for (int i = 0; i < 5; i++) { /* lets the daemon notice the close */
+        run_loop_once();
     }
-    bad_calls_spare(false);
+    bad_calls_suspend(false);
     answer[used] = '\0';
     if (strstr(answer, "\r\n\r\n{\"ok\":true") != NULL) {
         return BATON_OK;
@@ -93,41 +94,42 @@ static enum baton_err ask(const char *request, struct baton_error *error)
     return baton_fail(error, BATON_IO, "%s", used > 0 ? answer : "the connection was closed");
 }
 
-static enum baton_err tell_control(struct baton_error *error)
+static enum baton_err run_control_requests(struct baton_error *error)
 {
-    enum baton_err err = ask("GET /v1/groups HTTP/1.0\r\n\r\n", error);
+    enum baton_err err = send_request("GET /v1/groups HTTP/1.0\r\n\r\n", error);
 
     if (err == BATON_OK) {
-        err = ask("GET /v1/history?group=mail HTTP/1.0\r\n\r\n", error);
+        err = send_request("GET /v1/history?group=mail HTTP/1.0\r\n\r\n", error);
     }
     return err != BATON_OK ? err
-                           : ask("POST /v1/groups/mail/announce HTTP/1.0\r\nContent-Length: 2\r\n"
+                           : send_request(
+                                 "POST /v1/groups/mail/announce HTTP/1.0\r\nContent-Length: 2\r\n"
                                  "Content-Type: application/json\r\n\r\n{}",
                                  error);
 }
 
-/* ---- A request by HTTPS, of a client that is a process of its own ---------------------------- */
+/* ---- HTTPS request from a client in a child process ---- */
 
-#define PATIENCE_S 60
+#define TIMEOUT_S 60
 
 static struct config_api config;
-static int order, result; /* pipes to the client, and back */
+static int trigger_fd, result; /* pipes to and from the client */
 static pid_t client;
 
-/* The status of the answer; 0: the connection was closed, -1: nothing came. */
-static int get(SSL_CTX *tls, const char *token)
+/* Returns the HTTP status, 0 if the connection was closed, or -1 on timeout. */
+static int send_https_get(SSL_CTX *tls, const char *token)
 {
     struct sockaddr_in address = {
         .sin_family = AF_INET,
         .sin_port = htons((uint16_t)config.port),
         .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    struct timeval patience = {.tv_sec = PATIENCE_S};
+    struct timeval timeout = {.tv_sec = TIMEOUT_S};
     int fd = socket(AF_INET, SOCK_STREAM, 0), status = 0;
     char text[4096];
     SSL *ssl = SSL_new(tls);
     int n = -1;
 
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
     SSL_set_fd(ssl, fd);
     errno = 0;
     if (connect(fd, (struct sockaddr *)&address, sizeof address) == 0 && SSL_connect(ssl) == 1) {
@@ -152,14 +154,14 @@ static int get(SSL_CTX *tls, const char *token)
     return status;
 }
 
-static void be_client(int orders, int results, const char *token)
+static void run_client(int triggers, int results, const char *token)
 {
     SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
     char byte;
 
     signal(SIGPIPE, SIG_IGN);
-    while (read(orders, &byte, 1) == 1) {
-        int status = get(tls, token);
+    while (read(triggers, &byte, 1) == 1) {
+        int status = send_https_get(tls, token);
 
         errno = 0;
         if (write(results, &status, sizeof status) != (ssize_t)sizeof status) {
@@ -175,7 +177,7 @@ static void start_api(void)
     int there[2], back[2];
     struct baton_error error;
 
-    for (int i = 0; i < ERR_NUM_ERRORS; i++) { /* the room for each and its text is kept */
+    for (int i = 0; i < ERR_NUM_ERRORS; i++) { /* preallocates OpenSSL's error queue */
         ERR_raise_data(ERR_LIB_USER, ERR_R_MALLOC_FAILURE, "%s", "a text");
     }
     snprintf(folder, sizeof folder, "%s/baton-oom-XXXXXX", temporary());
@@ -188,17 +190,18 @@ static void start_api(void)
     batond = sim_daemon_new(
         base, &(struct sim_daemon_setup){.socket = path, .api = &config, .directory = folder});
     ck_assert_int_eq(
-        tokens_add(batond->control->tokens, "otto", false, 1, 0, token, &error), BATON_OK);
+        tokens_generate_and_save(batond->control->tokens, "otto", false, 1, 0, token, &error),
+        BATON_OK);
     ck_assert_int_eq(pipe(there), 0);
     ck_assert_int_eq(pipe(back), 0);
     client = fork();
     if (client == 0) {
         close(there[1]);
-        be_client(there[0], back[1], token);
+        run_client(there[0], back[1], token);
     }
     close(there[0]);
     close(back[1]);
-    order = there[1];
+    trigger_fd = there[1];
     result = back[0];
     ck_assert_int_eq(fcntl(result, F_SETFL, O_NONBLOCK), 0);
 }
@@ -208,7 +211,7 @@ static void stop_api(void)
     static const char *const files[] = {"api.crt", "api.key", TOKENS_FILE};
     char file[128];
 
-    close(order);
+    close(trigger_fd);
     close(result);
     waitpid(client, NULL, 0);
     sim_daemon_free(batond);
@@ -221,37 +224,37 @@ static void stop_api(void)
     rmdir(folder);
 }
 
-static enum baton_err tell_api(struct baton_error *error)
+static enum baton_err run_api_request(struct baton_error *error)
 {
     int status = 0;
     ssize_t n;
 
-    bad_calls_spare(true);
-    sim_daemon_pass(batond, 1000); /* one address may ask only so often */
-    ck_assert_int_eq(write(order, "x", 1), 1);
+    bad_calls_suspend(true);
+    sim_daemon_advance(batond, 1000); /* avoids the per-address rate limit */
+    ck_assert_int_eq(write(trigger_fd, "x", 1), 1);
     while ((n = read(result, &status, sizeof status)) != (ssize_t)sizeof status) {
         ck_assert_msg(n != 0, "the client is gone");
-        turn();
+        run_loop_once();
         usleep(100);
     }
-    for (int i = 0; i < 20; i++) { /* it sees that the client is gone */
-        turn();
+    for (int i = 0; i < 20; i++) { /* lets the daemon notice the disconnect */
+        run_loop_once();
     }
-    bad_calls_spare(false);
-    ERR_clear_error(); /* which OpenSSL keeps */
+    bad_calls_suspend(false);
+    ERR_clear_error(); /* OpenSSL keeps errors queued */
     if (status < 0) {
-        bad_calls_print();
+        bad_calls_print_last();
     }
-    ck_assert_msg(status >= 0, "no answer within %d s", PATIENCE_S);
+    ck_assert_msg(status >= 0, "no answer within %d s", TIMEOUT_S);
     return status == 200 ? BATON_OK : baton_fail(error, BATON_IO, "status %d", status);
 }
 
 int main(void)
 {
-    static const struct story stories[] = {
-        {"control", start_control, stop_control, tell_control},
-        {"api", start_api, stop_api, tell_api},
+    static const struct fault_scenario scenarios[] = {
+        {"control", start_control, stop_control, run_control_requests},
+        {"api", start_api, stop_api, run_api_request},
     };
 
-    return stories_tell(stories, 2);
+    return run_fault_scenarios(scenarios, 2);
 }

@@ -1,4 +1,4 @@
-/* Dates and times as people write them, and those that no calendar or clock shows. */
+/* Tests the parsing of dates, times and durations, including dates that don't exist. */
 #include "api/datetime.h"
 #include "unit.h"
 
@@ -7,10 +7,10 @@
 #include <string.h>
 #include <time.h>
 
-#define NOW_MS  INT64_C(1795521600000) /* 2026-11-24T12:00:00Z, an hour later by the clock here */
+#define NOW_MS  INT64_C(1795521600000) /* 2026-11-24T12:00:00Z, 13:00 local time */
 #define HOUR_MS INT64_C(3600000)
 
-/* Central Europe, also where the machine knows no time zones. */
+/* Selects Central European Time with a POSIX rule, which needs no tzdata. */
 static void set_up(void)
 {
     setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
@@ -19,11 +19,11 @@ static void set_up(void)
 
 FIXTURE(.set_up = set_up)
 
-TEST(what_people_write_is_read)
+TEST(common_date_and_time_formats_are_parsed)
 {
     static const struct {
         const char *text;
-        int64_t ahead_ms; /* of NOW_MS */
+        int64_t ahead_ms; /* relative to NOW_MS */
     } dates[] = {
         {"2026-11-24T12:00:00Z", 0},
         {"2026-11-24T12:00:00.250Z", 250},
@@ -40,25 +40,27 @@ TEST(what_people_write_is_read)
 
     for (i = 0; i < sizeof dates / sizeof dates[0]; i++) {
         ck_assert_msg(
-            datetime_ago(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s", error.text);
+            datetime_parse_past(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s",
+            error.text);
         ck_assert_int_eq(wall_ms - NOW_MS, dates[i].ahead_ms);
         ck_assert_msg(
-            datetime_ahead(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s", error.text);
+            datetime_parse_future(dates[i].text, NOW_MS, &wall_ms, &error) == BATON_OK, "%s",
+            error.text);
         ck_assert_int_eq(wall_ms - NOW_MS, dates[i].ahead_ms);
     }
-    ck_assert_int_eq(datetime_ago("2h", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_parse_past("2h", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, -2 * HOUR_MS);
-    ck_assert_int_eq(datetime_ahead("+2h", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_parse_future("+2h", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, 2 * HOUR_MS);
-    ck_assert_int_eq(datetime_ahead("2h", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_parse_future("2h", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, 2 * HOUR_MS);
-    ck_assert_int_eq(datetime_ahead("13:30", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_parse_future("13:30", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, HOUR_MS / 2);
-    ck_assert_int_eq(datetime_ahead("13:00", NOW_MS, &wall_ms, &error), BATON_OK);
+    ck_assert_int_eq(datetime_parse_future("13:00", NOW_MS, &wall_ms, &error), BATON_OK);
     ck_assert_int_eq(wall_ms - NOW_MS, 24 * HOUR_MS);
 }
 
-TEST(what_is_not_there_is_refused)
+TEST(invalid_dates_and_times_are_refused)
 {
     static const char *const wrong[] = {
         "2027-02-30",
@@ -71,7 +73,7 @@ TEST(what_is_not_there_is_refused)
         "2027-01-01T25:00",
         "2027-01-01 12:60",
         "2027-01-01T12:00:60Z",
-        "2027-03-28T02:30", /* the clock went from 2:00 to 3:00 */
+        "2027-03-28T02:30", /* skipped by daylight saving time */
         "27-01-01",
         "2027-01",
         "2027-01-01x",
@@ -90,30 +92,32 @@ TEST(what_is_not_there_is_refused)
     };
     struct baton_error error;
     int64_t wall_ms;
-    char says[80];
+    char expected[80];
     size_t i;
 
     for (i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
-        snprintf(says, sizeof says, "%s: there is no such date or time; say ", wrong[i]);
+        snprintf(expected, sizeof expected, "%s: there is no such date or time; give ", wrong[i]);
         ck_assert_msg(
-            datetime_ago(wrong[i], NOW_MS, &wall_ms, &error) == BATON_INVALID, "%s", wrong[i]);
-        ck_assert_msg(strncmp(error.text, says, strlen(says)) == 0, "%s", error.text);
+            datetime_parse_past(wrong[i], NOW_MS, &wall_ms, &error) == BATON_INVALID, "%s",
+            wrong[i]);
+        ck_assert_msg(strncmp(error.text, expected, strlen(expected)) == 0, "%s", error.text);
         ck_assert_ptr_nonnull(strstr(error.text, "how long ago (30m, 2h, 3d)"));
         ck_assert_msg(
-            datetime_ahead(wrong[i], NOW_MS, &wall_ms, &error) == BATON_INVALID, "%s", wrong[i]);
-        ck_assert_msg(strncmp(error.text, says, strlen(says)) == 0, "%s", error.text);
+            datetime_parse_future(wrong[i], NOW_MS, &wall_ms, &error) == BATON_INVALID, "%s",
+            wrong[i]);
+        ck_assert_msg(strncmp(error.text, expected, strlen(expected)) == 0, "%s", error.text);
         ck_assert_ptr_nonnull(strstr(error.text, "03:00, +2h or 2026-11-24T03:00:00Z"));
     }
 }
 
-TEST(what_programs_send_has_its_zone)
+TEST(rfc3339_time_requires_a_zone)
 {
     int64_t wall_ms;
 
-    ck_assert(datetime_sent("2026-11-24T12:00:00.123Z", &wall_ms));
+    ck_assert(datetime_parse_rfc3339("2026-11-24T12:00:00.123Z", &wall_ms));
     ck_assert_int_eq(wall_ms, NOW_MS + 123);
-    ck_assert(!datetime_sent("2026-11-24T12:00:00", &wall_ms));
-    ck_assert(!datetime_sent("2026-02-30T12:00:00Z", &wall_ms));
-    ck_assert(!datetime_sent("0001-01-01T00:00:00Z", &wall_ms));
-    ck_assert(!datetime_sent("2h", &wall_ms));
+    ck_assert(!datetime_parse_rfc3339("2026-11-24T12:00:00", &wall_ms));
+    ck_assert(!datetime_parse_rfc3339("2026-02-30T12:00:00Z", &wall_ms));
+    ck_assert(!datetime_parse_rfc3339("0001-01-01T00:00:00Z", &wall_ms));
+    ck_assert(!datetime_parse_rfc3339("2h", &wall_ms));
 }

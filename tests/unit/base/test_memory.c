@@ -1,4 +1,4 @@
-/* Memory in one region: what comes out of it, and that a copy brings everything back. */
+/* Tests the region allocator, and that a copy of the region restores all allocations. */
 #include "base/memory.h"
 #include "unit.h"
 
@@ -14,16 +14,16 @@ static void set_up(void)
 {
     region = aligned_alloc(16, REGION);
     ck_assert_ptr_nonnull(region);
-    memory_use(region, REGION);
+    memory_select_arena(region, REGION);
 }
 
 static void tear_down(void)
 {
-    memory_use(NULL, 0);
+    memory_select_arena(NULL, 0);
     free(region);
 }
 
-static int inside(const void *block)
+static int is_in_region(const void *block)
 {
     return (const char *)block > (const char *)region &&
            (const char *)block < (const char *)region + REGION;
@@ -31,13 +31,13 @@ static int inside(const void *block)
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(blocks_of_all_sizes_keep_what_is_written_in_them)
+TEST(blocks_of_all_sizes_are_aligned_and_do_not_overlap)
 {
     unsigned char *block[200];
 
     for (size_t i = 0; i < 200; i++) {
-        block[i] = memory_zeroed(1, i * 17);
-        ck_assert(inside(block[i]));
+        block[i] = memory_calloc(1, i * 17);
+        ck_assert(is_in_region(block[i]));
         ck_assert_uint_eq((uintptr_t)block[i] % 16, 0);
         memset(block[i], (int)i, i * 17);
     }
@@ -50,24 +50,24 @@ TEST(blocks_of_all_sizes_keep_what_is_written_in_them)
 
 TEST(a_freed_block_is_used_again_and_is_zero)
 {
-    char *first = memory_zeroed(3, 100), *second;
-    size_t used = memory_used(region);
+    char *first = memory_calloc(3, 100), *second;
+    size_t used = memory_region_used_bytes(region);
 
     memset(first, 'x', 300);
     memory_free(first);
-    second = memory_zeroed(1, 296);
+    second = memory_calloc(1, 296);
     ck_assert_ptr_eq(first, second);
     ck_assert_int_eq(second[295], 0);
-    ck_assert_uint_eq(memory_used(region), used);
+    ck_assert_uint_eq(memory_region_used_bytes(region), used);
 }
 
-TEST(a_block_that_grows_keeps_its_start)
+TEST(resized_block_keeps_its_contents)
 {
     char *block = NULL;
 
     for (size_t size = 1; size < 100000; size = size * 3 / 2 + 1) {
         block = memory_resize(block, size);
-        ck_assert(inside(block));
+        ck_assert(is_in_region(block));
         block[size - 1] = 'z';
         block[0] = 'a';
     }
@@ -78,43 +78,43 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down, .exit_status = MEMORY_EXIT)
 
 TEST(a_full_region_ends_the_process)
 {
-    memory_zeroed(1, REGION);
+    memory_calloc(1, REGION);
 }
 
-TEST(more_than_there_can_be_ends_the_process)
+TEST(size_overflow_ends_the_process)
 {
-    memory_zeroed(SIZE_MAX / 2, 4);
+    memory_calloc(SIZE_MAX / 2, 4);
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(a_copy_of_the_used_bytes_takes_everything_back)
+TEST(copy_of_the_used_bytes_restores_the_region)
 {
-    char *word = memory_zeroed(1, 32);
+    char *word = memory_calloc(1, 32);
     size_t used;
     void *copy;
 
     strcpy(word, "before");
-    used = memory_used(region);
+    used = memory_region_used_bytes(region);
     copy = malloc(used);
     memcpy(copy, region, used);
     strcpy(word, "after");
-    ck_assert_ptr_nonnull(memory_zeroed(1, 5000));
+    ck_assert_ptr_nonnull(memory_calloc(1, 5000));
     memcpy(region, copy, used);
     free(copy);
     ck_assert_str_eq(word, "before");
-    ck_assert_uint_eq(memory_used(region), used);
+    ck_assert_uint_eq(memory_region_used_bytes(region), used);
 }
 
-TEST(a_block_goes_back_to_where_it_came_from)
+TEST(block_is_freed_to_its_own_allocator)
 {
-    char *ours = memory_zeroed(1, 10), *theirs;
+    char *ours = memory_calloc(1, 10), *theirs;
 
-    memory_use(NULL, 0);
-    theirs = memory_zeroed(1, 10);
-    ck_assert(!inside(theirs));
+    memory_select_arena(NULL, 0);
+    theirs = memory_calloc(1, 10);
+    ck_assert(!is_in_region(theirs));
     memory_free(ours);
-    memory_use(region, 0);
+    memory_select_arena(region, 0);
     memory_free(theirs);
-    ck_assert_ptr_eq(memory_zeroed(1, 10), ours);
+    ck_assert_ptr_eq(memory_calloc(1, 10), ours);
 }

@@ -1,4 +1,5 @@
-/* Text that is to be UTF-8. */
+/* Tests UTF-8 repair, removal of control characters, date formatting and the JSON file size
+ * limit. */
 #include "base/date.h"
 #include "base/text.h"
 #include "system/json_file.h"
@@ -8,7 +9,7 @@
 #include <stdint.h>
 #include <string.h>
 
-TEST(what_is_no_letter_is_marked_and_a_cut_one_left_out)
+TEST(invalid_utf8_is_replaced_and_a_truncated_character_dropped)
 {
     static const char *const cases[][2] = {
         {"", ""},
@@ -24,7 +25,7 @@ TEST(what_is_no_letter_is_marked_and_a_cut_one_left_out)
 
     for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         strcpy(text, cases[i][0]);
-        text_mend(text);
+        text_repair_utf8(text);
         ck_assert_str_eq(text, cases[i][1]);
     }
 }
@@ -47,18 +48,18 @@ TEST(no_control_character_reaches_a_terminal)
 
     for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         strcpy(text, cases[i][0]);
-        text_plain(text, "\n");
+        text_replace_controls(text, "\n");
         ck_assert_str_eq(text, cases[i][1]);
     }
 }
 
-TEST(json_takes_whatever_was_mended)
+TEST(repaired_text_is_a_valid_json_string)
 {
     static const unsigned char bytes[] = {0x41, 0x80, 0x8F, 0x90, 0x9F, 0xA0, 0xBF, 0xC1,
                                           0xC2, 0xDF, 0xE0, 0xED, 0xEF, 0xF0, 0xF4, 0xF5};
     uint32_t n;
 
-    for (n = 0; n < 0x10000; n++) { /* all of four of them */
+    for (n = 0; n < 0x10000; n++) { /* every sequence of four of these bytes */
         char text[] = {
             (char)bytes[n >> 12], (char)bytes[n >> 8 & 15], (char)bytes[n >> 4 & 15],
             (char)bytes[n & 15], '\0'};
@@ -66,7 +67,7 @@ TEST(json_takes_whatever_was_mended)
         char same[sizeof text];
 
         memcpy(same, text, sizeof text);
-        text_mend(text);
+        text_repair_utf8(text);
         after = json_string(text);
         ck_assert_ptr_nonnull(after);
         ck_assert_int_eq(before != NULL, strcmp(text, same) == 0);
@@ -75,7 +76,7 @@ TEST(json_takes_whatever_was_mended)
     }
 }
 
-TEST(a_wall_time_is_told_in_utc)
+TEST(wall_time_is_formatted_in_utc)
 {
     static const struct {
         int64_t wall_s;
@@ -89,9 +90,9 @@ TEST(a_wall_time_is_told_in_utc)
     size_t i;
 
     for (i = 0; i < sizeof some / sizeof some[0]; i++) {
-        ck_assert_str_eq(date_text(some[i].wall_s * 1000, false, text), some[i].text);
+        ck_assert_str_eq(date_format(some[i].wall_s * 1000, false, text), some[i].text);
     }
-    ck_assert_str_eq(date_text(951782400007, true, text), "2000-02-29T00:00:00.007Z");
+    ck_assert_str_eq(date_format(951782400007, true, text), "2000-02-29T00:00:00.007Z");
 }
 
 TEST(a_file_that_is_too_long_is_not_read)
@@ -105,7 +106,7 @@ TEST(a_file_that_is_too_long_is_not_read)
     fflush(file);
     rewind(file);
     ck_assert_ptr_null(json_file_read(fileno(file), 8, &why));
-    ck_assert_str_eq(why.text, "not a file of at most 8 bytes");
+    ck_assert_str_eq(why.text, "not a regular file, or larger than 8 bytes");
     list = json_file_read(fileno(file), 9, &why);
     ck_assert_uint_eq(json_array_size(list), 1);
     json_decref(list);

@@ -1,4 +1,4 @@
-/* What is made of etcd's members, size and history, and of the endpoints in a configuration. */
+/* Tests the etcd health checks: member placement, database size and compaction. */
 #include "check/etcd_health.h"
 #include "unit.h"
 
@@ -14,7 +14,7 @@ static const struct site site = {
          {.name = "server02", .address = "2001:db8::2"}},
 };
 
-static void resolve(void *arg, const char *name, char addresses[PLACEMENT_ADDRESSES_MAX])
+static void resolve_host(void *arg, const char *name, char addresses[PLACEMENT_ADDRESSES_MAX])
 {
     (void)arg;
     snprintf(
@@ -22,10 +22,10 @@ static void resolve(void *arg, const char *name, char addresses[PLACEMENT_ADDRES
         strcmp(name, "etcd.example") == 0 ? " 192.0.2.77  2001:db8::2 " : "");
 }
 
-static const struct placement placement = {&site, true, resolve, NULL};
+static const struct placement placement = {&site, true, resolve_host, NULL};
 
 static struct etcd_report report;
-static struct readiness_word word;
+static struct readiness_fact_result result;
 
 #define ONE   "https://192.0.2.1:2379"
 #define TWO   "https://[2001:db8:0::2]:2379"
@@ -33,15 +33,15 @@ static struct readiness_word word;
 #define FOUR  "https://192.0.2.4:2379"
 #define LOCAL "http://127.0.0.1:2379"
 
-static void judge(enum readiness_fact fact, enum group_outcome outcome, const char *detail)
+static void assert_fact(enum readiness_fact fact, enum group_outcome outcome, const char *detail)
 {
-    etcd_health_judge(&report, fact, &placement, &word);
+    etcd_health_evaluate_report(&report, fact, &placement, &result);
     ck_assert_msg(
-        word.outcome == outcome && strstr(word.detail, detail) != NULL, "%d: %s", word.outcome,
-        word.detail);
+        result.outcome == outcome && strstr(result.detail, detail) != NULL, "%d: %s",
+        result.outcome, result.detail);
 }
 
-/* ---- By the endpoints alone ---- */
+/* ---- Quorum, from the configured endpoints ---- */
 
 static const struct {
     const char *endpoint[5];
@@ -69,7 +69,7 @@ static void set_up(void)
 
 FIXTURE(.set_up = set_up)
 
-TEST_EACH(endpoints_are_taken_for_members, COUNT(listed))
+TEST_EACH(endpoints_are_assumed_to_be_the_members, COUNT(listed))
 {
     struct run_store store;
     int count = 0;
@@ -77,11 +77,11 @@ TEST_EACH(endpoints_are_taken_for_members, COUNT(listed))
     while (listed[_i].endpoint[count] != NULL) {
         count++;
     }
-    store = etcd_placement_of_endpoints(&placement, count, listed[_i].endpoint);
-    ck_assert_int_eq(etcd_placement_critical_node(&store, 0), listed[_i].critical);
+    store = etcd_placement_from_endpoints(&placement, count, listed[_i].endpoint);
+    ck_assert_int_eq(etcd_placement_find_critical_node(&store, 0), listed[_i].critical);
 }
 
-/* ---- By etcd's list ---- */
+/* ---- Quorum, from etcd's member list ---- */
 
 #define AT(url) "{\"name\":\"m\",\"clientURLs\":[\"" url "\"]}"
 
@@ -108,7 +108,7 @@ static const struct {
      AT(ONE) "," AT(TWO) ",{\"isLearner\":true}",
      GROUP_FAIL,
      "server01 has 1 of 2"},
-    {{TWO}, AT(ONE) "," AT(TWO) "," AT(THREE), GROUP_FAIL, "every configured endpoint"},
+    {{TWO}, AT(ONE) "," AT(TWO) "," AT(THREE), GROUP_FAIL, "all configured etcd endpoints"},
     {{ONE, TWO, THREE}, "", GROUP_UNKNOWN, "has not listed its members"},
 };
 
@@ -122,20 +122,20 @@ static void read_cluster(int index)
     }
     snprintf(report.listed_by, sizeof report.listed_by, "%s", clusters[index].endpoint[0]);
     snprintf(body, sizeof body, "{\"members\":[%s]}", clusters[index].members);
-    etcd_read_members(body, &report);
+    etcd_parse_member_list(body, &report);
 }
 
-TEST_EACH(the_member_list_decides, COUNT(clusters))
+TEST_EACH(member_list_overrides_the_endpoints, COUNT(clusters))
 {
     read_cluster(_i);
-    judge(READINESS_ETCD_QUORUM, clusters[_i].outcome, clusters[_i].detail);
+    assert_fact(READINESS_ETCD_QUORUM, clusters[_i].outcome, clusters[_i].detail);
 }
 
 TEST(a_third_member_that_is_down_does_not_count)
 {
     read_cluster(0);
     report.server[2].silent = true;
-    judge(READINESS_ETCD_QUORUM, GROUP_FAIL, "member m does not answer");
+    assert_fact(READINESS_ETCD_QUORUM, GROUP_FAIL, "member m does not answer");
 }
 
 /* ---- Space and compaction ---- */
@@ -150,23 +150,23 @@ static void read_metrics(int server, const char *size, int revision, int compact
         "etcd_mvcc_db_total_size_in_bytes %s\netcd_server_quota_backend_bytes 2.147483648e+09\n",
         compacted, revision, size);
     report.n_servers = server + 1;
-    etcd_read_metrics(body, &report.server[server]);
+    etcd_parse_metrics(body, &report.server[server]);
 }
 
-TEST(the_fullest_member_counts)
+TEST(space_check_uses_the_fullest_member)
 {
-    judge(READINESS_ETCD_SPACE, GROUP_UNKNOWN, "/metrics");
+    assert_fact(READINESS_ETCD_SPACE, GROUP_UNKNOWN, "/metrics");
     read_metrics(0, "20480", 1, -1);
-    judge(READINESS_ETCD_SPACE, GROUP_OK, "0% of its quota of 2048 MiB");
+    assert_fact(READINESS_ETCD_SPACE, GROUP_OK, "0% of its quota of 2048 MiB");
     read_metrics(1, "1.8e+09", 1, -1);
-    judge(READINESS_ETCD_SPACE, GROUP_FAIL, "84%");
+    assert_fact(READINESS_ETCD_SPACE, GROUP_FAIL, "84%");
 }
 
-TEST(an_alarm_outlasts_its_cause)
+TEST(nospace_alarm_fails_the_check_even_with_free_space)
 {
     read_metrics(0, "20480", 1, -1);
-    etcd_read_status("{\"errors\":[\"memberID:1 alarm:NOSPACE \"]}", &report);
-    judge(READINESS_ETCD_SPACE, GROUP_FAIL, "NOSPACE");
+    etcd_parse_status_alarms("{\"errors\":[\"memberID:1 alarm:NOSPACE \"]}", &report);
+    assert_fact(READINESS_ETCD_SPACE, GROUP_FAIL, "NOSPACE");
 }
 
 static const struct {
@@ -188,7 +188,7 @@ TEST_EACH(compaction_shows_in_the_command_line_or_in_the_history, COUNT(historie
     char body[256];
 
     snprintf(body, sizeof body, "{\"cmdline\":[\"etcd\"%s]}", histories[_i].arguments);
-    etcd_read_vars(body, &report.server[0]);
+    etcd_parse_debug_vars(body, &report.server[0]);
     read_metrics(0, "20480", histories[_i].revision, histories[_i].compacted);
-    judge(READINESS_ETCD_COMPACTION, histories[_i].outcome, "compaction");
+    assert_fact(READINESS_ETCD_COMPACTION, histories[_i].outcome, "compaction");
 }

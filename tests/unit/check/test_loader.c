@@ -1,4 +1,4 @@
-/* Policies from files: what is refused, what a module may be called, what the check finds. */
+/* Tests loading policies and modules from files, and the systemd notification protocol. */
 #include "check/loader.h"
 #include "fixtures/temporary.h"
 #include "programs/batond/notify.h"
@@ -38,7 +38,7 @@ static void write_file(const char *name, const char *text, mode_t mode)
     ck_assert_int_eq(chmod(path, mode), 0);
 }
 
-/* The shipped modules: the host itself loads some of them. */
+/* Symlinks the shipped Lua modules, some of which the policy host loads itself. */
 static void link_library(void)
 {
     char path[256];
@@ -82,27 +82,27 @@ static void tear_down(void)
     ck_assert_int_eq(rmdir(folder), 0);
 }
 
-static bool acts;
+static bool check_trust;
 
-static enum baton_err load(void)
+static enum baton_err load_policy(void)
 {
-    struct loader_want want = {
+    struct loader_options want = {
         .file = file,
         .lua_directory = folder,
         .site = &site,
-        .world = loader_world(),
-        .acts = acts};
+        .world = loader_stub_io_interface(),
+        .check_trust = check_trust};
     struct policy *policy = NULL;
-    enum baton_err err = loader_policy(&want, &policy, &error);
+    enum baton_err err = loader_load_policy(&want, &policy, &error);
 
     ck_assert_int_eq(policy != NULL, err == BATON_OK);
     policy_free(policy);
     return err;
 }
 
-static void refuses(enum baton_err err, const char *part)
+static void assert_refused(enum baton_err err, const char *part)
 {
-    ck_assert_int_eq(load(), err);
+    ck_assert_int_eq(load_policy(), err);
     ck_assert_msg(strstr(error.text, part) != NULL, "\"%s\" does not say \"%s\"", error.text, part);
 }
 
@@ -110,68 +110,70 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST(a_policy_loads_with_its_module)
 {
-    ck_assert_msg(load() == BATON_OK, "%s", error.text);
+    ck_assert_msg(load_policy() == BATON_OK, "%s", error.text);
 }
 
 TEST(a_module_in_the_folder_itself_hides_one_in_a_subfolder)
 {
     write_file("remote.lua", "error 'not the one in os/'\n", 0644);
-    refuses(BATON_INVALID, "not the one in os/");
+    assert_refused(BATON_INVALID, "not the one in os/");
 }
 
 TEST(a_policy_or_module_that_everybody_may_write_is_refused)
 {
     chmod(file, 0666);
-    refuses(BATON_INVALID, "policy.lua: everybody may write it");
+    assert_refused(BATON_INVALID, "policy.lua: the file is world-writable");
     chmod(file, 0644);
     write_file("helper.lua", helper, 0646);
-    refuses(BATON_INVALID, "helper.lua: everybody may write it");
+    assert_refused(BATON_INVALID, "helper.lua: the file is world-writable");
 }
 
-TEST(for_who_acts_by_it_a_group_that_may_write_is_too_many)
+TEST(group_writable_policy_is_refused_if_it_will_be_executed)
 {
     write_file("helper.lua", helper, 0664);
-    ck_assert_msg(load() == BATON_OK, "%s", error.text);
-    acts = true;
-    refuses(BATON_INVALID, "helper.lua can be written by its group (mode 0664): chmod g-w /");
+    ck_assert_msg(load_policy() == BATON_OK, "%s", error.text);
+    check_trust = true;
+    assert_refused(
+        BATON_INVALID, "helper.lua can be written by its group (mode 0664): chmod g-w /");
     write_file("helper.lua", helper, 0644);
     chmod(file, 0664);
-    refuses(BATON_INVALID, "policy.lua can be written by its group (mode 0664): chmod g-w /");
+    assert_refused(
+        BATON_INVALID, "policy.lua can be written by its group (mode 0664): chmod g-w /");
     chmod(file, 0644);
     chmod(folder, 0777);
-    refuses(BATON_INVALID, "can be written by everybody (mode 0777): chmod go-w /");
+    assert_refused(BATON_INVALID, "can be written by everybody (mode 0777): chmod go-w /");
     chmod(folder, 0700);
-    acts = false;
+    check_trust = false;
 }
 
 TEST(a_file_that_is_missing_special_or_too_large_is_refused)
 {
     unlink(file);
-    refuses(BATON_NOT_FOUND, "policy.lua: No such file");
+    assert_refused(BATON_NOT_FOUND, "policy.lua: No such file");
     ck_assert_int_eq(mkfifo(file, 0600), 0);
-    refuses(BATON_INVALID, "not a regular file");
+    assert_refused(BATON_INVALID, "not a regular file");
     unlink(file);
     write_file("policy.lua", "", 0644);
     ck_assert_int_eq(truncate(file, LOADER_FILE_MAX + 1), 0);
-    refuses(BATON_LIMIT, "at most");
+    assert_refused(BATON_LIMIT, "at most");
 }
 
 TEST(a_module_is_only_a_plain_name)
 {
     write_file("policy.lua", "require '../policy'\n", 0644);
-    refuses(BATON_INVALID, "policy.lua:1:");
+    assert_refused(BATON_INVALID, "policy.lua:1:");
     write_file("policy.lua", "require 'nothing'\n", 0644);
-    ck_assert_int_ne(load(), BATON_OK);
+    ck_assert_int_ne(load_policy(), BATON_OK);
     ck_assert_msg(strstr(error.text, "nothing") != NULL, "%s", error.text);
 }
 
 TEST(a_syntax_error_names_file_and_line)
 {
     write_file("policy.lua", "return policy {\n  probes = }\n", 0644);
-    refuses(BATON_INVALID, "policy.lua:2:");
+    assert_refused(BATON_INVALID, "policy.lua:2:");
 }
 
-TEST(notify_says_it_to_the_socket_that_systemd_names)
+TEST(notify_sends_to_the_systemd_notify_socket)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -181,35 +183,35 @@ TEST(notify_says_it_to_the_socket_that_systemd_names)
     snprintf(address.sun_path, sizeof address.sun_path, "%s/notify", folder);
     ck_assert_int_eq(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
     setenv("NOTIFY_SOCKET", address.sun_path, 1);
-    notify_send("READY=1");
+    notify_systemd("READY=1");
     n = recv(fd, text, sizeof text, MSG_DONTWAIT);
     ck_assert_int_eq(n, 7);
     ck_assert_int_eq(memcmp(text, "READY=1", 7), 0);
-    notify_reloading();
+    notify_systemd_reloading();
     n = recv(fd, text, sizeof text - 1, MSG_DONTWAIT);
     ck_assert_int_gt(n, 0);
     text[n] = '\0';
     ck_assert_ptr_eq(strstr(text, "RELOADING=1\nMONOTONIC_USEC="), text);
     close(fd);
-    notify_send("READY=1"); /* nobody there: nothing happens */
+    notify_systemd("READY=1"); /* no listener: ignored */
     unsetenv("NOTIFY_SOCKET");
-    notify_send("READY=1");
+    notify_systemd("READY=1");
 }
 
-TEST(the_watchdog_is_only_for_the_process_it_names)
+TEST(watchdog_applies_only_to_watchdog_pid)
 {
     char pid[32];
 
     unsetenv("WATCHDOG_PID");
     unsetenv("WATCHDOG_USEC");
-    ck_assert_int_eq(notify_watchdog_us(), 0);
+    ck_assert_int_eq(systemd_watchdog_timeout_us(), 0);
     setenv("WATCHDOG_USEC", "30000000", 1);
-    ck_assert_int_eq(notify_watchdog_us(), 30000000);
+    ck_assert_int_eq(systemd_watchdog_timeout_us(), 30000000);
     setenv("WATCHDOG_PID", "1", 1);
-    ck_assert_int_eq(notify_watchdog_us(), 0);
+    ck_assert_int_eq(systemd_watchdog_timeout_us(), 0);
     snprintf(pid, sizeof pid, "%d", (int)getpid());
     setenv("WATCHDOG_PID", pid, 1);
-    ck_assert_int_eq(notify_watchdog_us(), 30000000);
+    ck_assert_int_eq(systemd_watchdog_timeout_us(), 30000000);
     setenv("WATCHDOG_USEC", "soon", 1);
-    ck_assert_int_eq(notify_watchdog_us(), 0);
+    ck_assert_int_eq(systemd_watchdog_timeout_us(), 0);
 }

@@ -1,4 +1,4 @@
-/* What no node can say of a group: was its policy explored? */
+/* Tests the readiness check that reports whether a group's current policy has been explored. */
 #include "check/last_exploration.h"
 #include "check/loader.h"
 #include "check/policy_trial.h"
@@ -16,27 +16,27 @@
 static char state[64];
 static struct site site;
 static struct policy *policy;
-static struct readiness_word word;
+static struct readiness_fact_result result;
 
-static void up(void)
+static void set_up(void)
 {
-    struct loader_want want = {
+    struct loader_options want = {
         .file = SOURCE_DIR "/tests/unit/fixtures/preflight.lua",
         .lua_directory = SOURCE_DIR "/lua",
         .site = &site,
-        .world = loader_world(),
+        .world = loader_stub_io_interface(),
     };
     struct baton_error error = {0};
 
     site = (struct site){.group = "mail", .n_nodes = 2};
     site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0};
     site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0};
-    ck_assert_msg(loader_policy(&want, &policy, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(loader_load_policy(&want, &policy, &error) == BATON_OK, "%s", error.text);
     snprintf(state, sizeof state, "%s/baton-facts-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(state));
 }
 
-static void down(void)
+static void tear_down(void)
 {
     char path[96];
 
@@ -48,7 +48,7 @@ static void down(void)
     policy_free(policy);
 }
 
-static void keep(uint64_t digest)
+static void write_exploration(uint64_t digest)
 {
     struct explored explored = {
         .digest = digest, .wall_ms = EXPLORED_MS, .complete = true, .faults = 2, .runs = 900};
@@ -58,35 +58,38 @@ static void keep(uint64_t digest)
         last_exploration_write(state, "mail", &explored, &error) == BATON_OK, "%s", error.text);
 }
 
-static void says(int64_t read_ms, enum group_outcome outcome, const char *detail)
+static void assert_fact(int64_t read_ms, enum group_outcome outcome, const char *detail)
 {
-    memset(&word, 0, sizeof word);
-    readiness_facts_explored(state, "baton.xml", policy, &site, read_ms, &word);
-    ck_assert_str_eq(word.detail, detail);
-    ck_assert_int_eq(word.outcome, outcome);
+    memset(&result, 0, sizeof result);
+    readiness_check_policy_explored(state, "baton.xml", policy, &site, read_ms, &result);
+    ck_assert_str_eq(result.detail, detail);
+    ck_assert_int_eq(result.outcome, outcome);
 }
 
-FIXTURE(.set_up = up, .tear_down = down)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(explored_as_it_is)
+TEST(unchanged_explored_policy_passes)
 {
-    keep(policy_trial_digest(policy, &site));
-    says(EXPLORED_MS - 1, GROUP_OK, "on 2026-01-01, 900 runs, up to 2 faults at once");
-    says(EXPLORED_MS + 1, GROUP_OK, "on 2026-01-01, 900 runs, up to 2 faults at once");
+    write_exploration(hash_policy_and_config(policy, &site));
+    assert_fact(
+        EXPLORED_MS - 1, GROUP_OK, "simulation dated 2026-01-01: 900 runs, up to 2 faults at once");
+    assert_fact(
+        EXPLORED_MS + 1, GROUP_OK, "simulation dated 2026-01-01: 900 runs, up to 2 faults at once");
 }
 
-TEST(changed_since_it_was_explored)
+TEST(policy_changed_since_exploration_fails)
 {
-    keep(policy_trial_digest(policy, &site) + 1);
-    says(
+    write_exploration(hash_policy_and_config(policy, &site) + 1);
+    assert_fact(
         EXPLORED_MS + 1, GROUP_FAIL,
-        "policy or group have changed since they were explored on 2026-01-01");
+        "the policy or the group has changed since baton explore last ran, on 2026-01-01");
 }
 
-TEST(changed_and_explored_but_not_reloaded)
+TEST(policy_explored_but_not_reloaded_fails)
 {
-    keep(policy_trial_digest(policy, &site) + 1);
-    says(
+    write_exploration(hash_policy_and_config(policy, &site) + 1);
+    assert_fact(
         EXPLORED_MS - 1, GROUP_FAIL,
-        "what was explored on 2026-01-01 is not what batond runs: baton reload reads it anew");
+        "batond runs an older policy or group than baton explore tested on 2026-01-01: run baton "
+        "reload");
 }

@@ -1,4 +1,4 @@
-/* A group put on stage: from which files, and that they are read once. */
+/* Tests setting up a simulation from a configuration or a policy file, each read only once. */
 #include "check/simulation.h"
 #include "fixtures/temporary.h"
 #include "unit.h"
@@ -34,7 +34,7 @@ static const char policy[] =
 static const char helper[] = "return require('systemd').unit 'mail'\n";
 
 static char folder[64], file[128];
-static struct simulation *stage;
+static struct simulation *simulation;
 static struct baton_error error;
 
 static void write_file(const char *name, const char *text)
@@ -65,7 +65,7 @@ static void for_each_file(const char *pattern, int (*what)(const char *path))
     }
 }
 
-/* The shipped modules too: the host itself loads some of them. */
+/* Also symlinks the shipped Lua modules, some of which the policy host loads itself. */
 static void set_up(void)
 {
     char path[256];
@@ -88,14 +88,14 @@ static void set_up(void)
 
 static void tear_down(void)
 {
-    simulation_close(stage);
-    stage = NULL;
+    simulation_free(simulation);
+    simulation = NULL;
     for_each_file("*", unlink);
     rmdir(folder);
 }
 
-/* What the policy logged when it was loaded for this scenario. */
-static void play(const char *list, char *said, size_t size)
+/* Runs a scenario and stores the policy's last log line in `logged`. */
+static void play_scenario(const char *list, char *logged, size_t size)
 {
     struct run_setup setup = {.seed = 1};
     struct scenario *scenario = NULL;
@@ -104,19 +104,20 @@ static void play(const char *list, char *said, size_t size)
     char text[400];
     int n, i;
 
-    said[0] = '\0';
+    logged[0] = '\0';
     snprintf(text, sizeof text, "return scenario 'x' { %s }", list);
     ck_assert_msg(
-        scenario_read("a.lua", text, strlen(text), &stage->site, &scenario, &error) == BATON_OK,
+        scenario_read("a.lua", text, strlen(text), &simulation->site, &scenario, &error) ==
+            BATON_OK,
         "%s", error.text);
-    simulation_setup(stage, &setup);
+    simulation_fill_run_setup(simulation, &setup);
     setup.scenario = scenario;
     ck_assert_msg(run_new(&setup, &run, &error) == BATON_OK, "%s", error.text);
     ck_assert_msg(run_scenario(run, &error) == BATON_OK, "%s", error.text);
-    n = run_entries(run, &entry);
+    n = run_get_timeline_entries(run, &entry);
     for (i = 0; i < n; i++) {
         if (entry[i].kind == RUN_LOG) {
-            snprintf(said, size, "%s", entry[i].text);
+            snprintf(logged, size, "%s", entry[i].text);
         }
     }
     run_free(run);
@@ -127,48 +128,52 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST(a_group_of_a_configuration_is_run)
 {
-    char said[100];
+    char logged[100];
 
     ck_assert_msg(
-        simulation_open(file, NULL, folder, &stage, &error) == BATON_OK, "%s", error.text);
-    ck_assert_str_eq(stage->site.group, "mail");
-    ck_assert_str_eq(stage->group->name, "mail");
-    play("expect.serves('server01', { from = 1 }), ends(20)", said, sizeof said);
-    ck_assert_str_eq(said, "policy: port 25");
-    play("set { port = 26 }, ends(20)", said, sizeof said);
-    ck_assert_str_eq(said, "policy: port 26");
-    play("ends(20)", said, sizeof said);
-    ck_assert_str_eq(said, "policy: port 25");
+        simulation_load_from_config(file, NULL, folder, &simulation, &error) == BATON_OK, "%s",
+        error.text);
+    ck_assert_str_eq(simulation->site.group, "mail");
+    ck_assert_str_eq(simulation->group->name, "mail");
+    play_scenario("expect.serves('server01', { from = 1 }), ends(20)", logged, sizeof logged);
+    ck_assert_str_eq(logged, "policy: port 25");
+    play_scenario("set { port = 26 }, ends(20)", logged, sizeof logged);
+    ck_assert_str_eq(logged, "policy: port 26");
+    play_scenario("ends(20)", logged, sizeof logged);
+    ck_assert_str_eq(logged, "policy: port 25");
 }
 
 TEST(files_are_read_once)
 {
-    char said[100];
+    char logged[100];
 
     ck_assert_msg(
-        simulation_open(file, "web", folder, &stage, &error) == BATON_OK, "%s", error.text);
-    ck_assert_str_eq(stage->site.group, "web");
+        simulation_load_from_config(file, "web", folder, &simulation, &error) == BATON_OK, "%s",
+        error.text);
+    ck_assert_str_eq(simulation->site.group, "web");
     write_file("mail.lua", "return 5");
-    play("ends(20)", said, sizeof said);
+    play_scenario("ends(20)", logged, sizeof logged);
     for_each_file("*", unlink);
-    play("at(5, kill_daemon { restart = 5 }), ends(20)", said, sizeof said);
-    ck_assert_str_eq(said, "policy: port nil");
+    play_scenario("at(5, kill_daemon { restart = 5 }), ends(20)", logged, sizeof logged);
+    ck_assert_str_eq(logged, "policy: port nil");
 }
 
-TEST(what_is_not_there_is_named)
+TEST(missing_group_or_file_is_reported)
 {
     char path[160];
 
-    ck_assert_int_eq(simulation_open(file, "mial", folder, &stage, &error), BATON_NOT_FOUND);
-    ck_assert_ptr_null(stage);
+    ck_assert_int_eq(
+        simulation_load_from_config(file, "mial", folder, &simulation, &error), BATON_NOT_FOUND);
+    ck_assert_ptr_null(simulation);
     ck_assert_ptr_nonnull(
-        strstr(error.text, "/baton.xml: there is no group mial; there are: mail, web"));
+        strstr(error.text, "/baton.xml: there is no group mial; the groups are: mail, web"));
     snprintf(path, sizeof path, "%s/none.xml", folder);
-    ck_assert_int_ne(simulation_open(path, NULL, folder, &stage, &error), BATON_OK);
-    ck_assert_ptr_null(stage);
+    ck_assert_int_ne(
+        simulation_load_from_config(path, NULL, folder, &simulation, &error), BATON_OK);
+    ck_assert_ptr_null(simulation);
 }
 
-TEST(one_policy_file_for_a_site_of_ones_own)
+TEST(policy_file_is_simulated_with_a_given_site)
 {
     const struct policy_limits limits = {0};
     const struct site site = {
@@ -177,16 +182,19 @@ TEST(one_policy_file_for_a_site_of_ones_own)
         .node =
             {{"a", "192.0.2.1", "ssh", 1, NULL, 0, 0}, {"b", "192.0.2.2", "ssh", 2, NULL, 0, 0}},
     };
-    char path[160], said[100];
+    char path[160], logged[100];
 
     snprintf(path, sizeof path, "%s/mail.lua", folder);
     ck_assert_int_eq(
-        simulation_open_policy(path, folder, &limits, &site, &stage, &error), BATON_OK);
-    play("at(20, crash 'a'), expect.serves('a', { to = 20 }), ends(29)", said, sizeof said);
-    ck_assert_str_eq(said, "policy: port nil");
-    simulation_close(stage);
+        simulation_load_from_policy_file(path, folder, &limits, &site, &simulation, &error),
+        BATON_OK);
+    play_scenario(
+        "at(20, crash 'a'), expect.serves('a', { to = 20 }), ends(29)", logged, sizeof logged);
+    ck_assert_str_eq(logged, "policy: port nil");
+    simulation_free(simulation);
     snprintf(path, sizeof path, "%s/none.lua", folder);
     ck_assert_int_eq(
-        simulation_open_policy(path, folder, &limits, &site, &stage, &error), BATON_NOT_FOUND);
-    ck_assert_ptr_null(stage);
+        simulation_load_from_policy_file(path, folder, &limits, &site, &simulation, &error),
+        BATON_NOT_FOUND);
+    ck_assert_ptr_null(simulation);
 }

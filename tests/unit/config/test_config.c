@@ -1,4 +1,4 @@
-/* The configuration: what is read, and what is wrong with a bad one. */
+/* Tests the parsing of baton.xml and the errors for invalid configurations. */
 #include "engine/world.h"
 #include "fixtures/config_fixture.h"
 #include "unit.h"
@@ -12,13 +12,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* ---- What is read ---- */
+/* ---- Valid configurations ---- */
 
 FIXTURE(.set_up = config_setup, .tear_down = config_teardown)
 
 TEST(the_smallest_configuration_has_defaults)
 {
-    loads(GOOD);
+    expect_loads(GOOD);
     ck_assert_str_eq(config->state_directory, "/var/lib/baton");
     ck_assert_str_eq(config->control_socket, "/run/baton/control.sock");
     ck_assert_str_eq(config->hooks_directory, "/etc/baton/hooks");
@@ -31,40 +31,41 @@ TEST(the_smallest_configuration_has_defaults)
     ck_assert(config->group[0].enabled);
     ck_assert_int_eq(config->group[0].line, 2);
     ck_assert_ptr_null(config->group[0].floating);
-    ck_assert_str_eq(config->group[0].policy_file, in("p.lua"));
+    ck_assert_str_eq(config->group[0].policy_file, get_path("p.lua"));
 }
 
-TEST(everything_that_can_be_said_is_read)
+TEST(all_settings_are_parsed)
 {
     const struct config_group *g;
 
-    put("id", "key", 3, 0600);
-    put("known", "", 0, 0644);
-    put("token", "x", 1, 0400);
-    loads("<baton>\n"
-          "<hooks user='root' deadline='600ms'/><log level='debug' to='syslog'/>\n"
-          "<state keep='36h' directory='state'/><control socket='sock'/>\n"
-          "<secret name='hook' file='token'/>\n"
-          "<group name='mail'>\n"
-          "<node name='b' address='fd00::2' priority='20'><local/></node>\n"
-          "<policy file='p.lua' memory='1M' instructions='5000'>\n"
-          "  <set name='every' value='0.2'/><set name='note' value=''/></policy>\n"
-          "<ping-host address='10.9.0.253' port='53'/><ping-host address='fd00::53' port='80'/>\n"
-          "<node name='a' address='10.9.0.1' priority='3'>\n"
-          "  <ssh user='root' port='2222' identity='id' known-hosts='known' host='a.lan'/></node>\n"
-          "<gateway address='10.9.0.254'/><share path='/srv/mail'/>\n"
-          "<resources><address interface='eth0' ip='10.9.0.100/24'/></resources>\n"
-          "</group></baton>\n");
+    write_file("id", "key", 3, 0600);
+    write_file("known", "", 0, 0644);
+    write_file("token", "x", 1, 0400);
+    expect_loads(
+        "<baton>\n"
+        "<hooks user='root' deadline='600ms'/><log level='debug' to='syslog'/>\n"
+        "<state keep='36h' directory='state'/><control socket='sock'/>\n"
+        "<secret name='hook' file='token'/>\n"
+        "<group name='mail'>\n"
+        "<node name='b' address='fd00::2' priority='20'><local/></node>\n"
+        "<policy file='p.lua' memory='1M' instructions='5000'>\n"
+        "  <set name='every' value='0.2'/><set name='note' value=''/></policy>\n"
+        "<ping-host address='10.9.0.253' port='53'/><ping-host address='fd00::53' port='80'/>\n"
+        "<node name='a' address='10.9.0.1' priority='3'>\n"
+        "  <ssh user='root' port='2222' identity='id' known-hosts='known' host='a.lan'/></node>\n"
+        "<gateway address='10.9.0.254'/><share path='/srv/mail'/>\n"
+        "<resources><address interface='eth0' ip='10.9.0.100/24'/></resources>\n"
+        "</group></baton>\n");
     g = &config->group[0];
     ck_assert_str_eq(config->hooks_user, "root");
     ck_assert_int_eq(config->hooks_deadline_ms, 600);
     ck_assert_int_eq(config->keep_ms, 36 * 3600 * 1000);
-    ck_assert_str_eq(config->state_directory, in("state"));
-    ck_assert_str_eq(config->control_socket, in("sock"));
+    ck_assert_str_eq(config->state_directory, get_path("state"));
+    ck_assert_str_eq(config->control_socket, get_path("sock"));
     ck_assert_int_eq(config->log_to, CONFIG_LOG_SYSLOG);
     ck_assert_int_eq(config->log_level, WORLD_DEBUG);
     ck_assert_str_eq(config->secret[0].name, "hook");
-    ck_assert_str_eq(config->secret[0].file, in("token"));
+    ck_assert_str_eq(config->secret[0].file, get_path("token"));
     ck_assert_str_eq(g->floating, "10.9.0.100/24");
     ck_assert_str_eq(g->interface, "eth0");
     ck_assert_str_eq(g->ping_host[0], "10.9.0.253:53");
@@ -74,13 +75,13 @@ TEST(everything_that_can_be_said_is_read)
     ck_assert_int_eq(g->n_params, 2);
     ck_assert_str_eq(g->param[0].value, "0.2");
     ck_assert_str_eq(g->param[1].value, "");
-    ck_assert_str_eq(g->node[0].name, "a"); /* by priority, not by place */
+    ck_assert_str_eq(g->node[0].name, "a"); /* sorted by priority, not file order */
     ck_assert_str_eq(g->node[1].name, "b");
     ck_assert_int_eq(g->node[0].transport, CONFIG_SSH);
     ck_assert_int_eq(g->node[1].transport, CONFIG_LOCAL);
     ck_assert_int_eq(g->node[0].ssh.port, 2222);
-    ck_assert_str_eq(g->node[0].ssh.identity, in("id"));
-    ck_assert_str_eq(g->node[0].ssh.known_hosts, in("known"));
+    ck_assert_str_eq(g->node[0].ssh.identity, get_path("id"));
+    ck_assert_str_eq(g->node[0].ssh.known_hosts, get_path("known"));
     ck_assert_str_eq(g->node[0].ssh.host, "a.lan");
     ck_assert_ptr_null(g->node[0].ssh.config);
 }
@@ -93,7 +94,7 @@ TEST(the_api_may_listen_everywhere)
 
     for (i = 0; i < 2; i++) {
         snprintf(xml, sizeof xml, TOP("<api address='%s'/>\n"), everywhere[i]);
-        loads(xml);
+        expect_loads(xml);
         ck_assert_str_eq(config->api.address, everywhere[i]);
     }
 }
@@ -112,10 +113,10 @@ TEST(a_windows_node_is_reached_by_winrm)
     struct site site;
     const struct config_node *node;
 
-    put("token", "x", 1, 0400);
-    put("ca.pem", "x", 1, 0644);
-    loads(WINDOWS("user='baton' password='s' auth='basic' port='15986' host='server01.lan' "
-                  "ca='ca.pem'"));
+    write_file("token", "x", 1, 0400);
+    write_file("ca.pem", "x", 1, 0644);
+    expect_loads(WINDOWS("user='baton' password='s' auth='basic' port='15986' host='server01.lan' "
+                         "ca='ca.pem'"));
     node = &config->group[0].node[0];
     ck_assert_int_eq(node->transport, CONFIG_WINRM);
     ck_assert_str_eq(node->winrm.user, "baton");
@@ -123,12 +124,12 @@ TEST(a_windows_node_is_reached_by_winrm)
     ck_assert_int_eq(node->winrm.auth, CONFIG_BASIC);
     ck_assert_int_eq(node->winrm.port, 15986);
     ck_assert_str_eq(node->winrm.host, "server01.lan");
-    ck_assert_str_eq(node->winrm.ca_file, in("ca.pem"));
+    ck_assert_str_eq(node->winrm.ca_file, get_path("ca.pem"));
     ck_assert_str_eq(config->group[0].share, "\\\\NAS01\\SmarterMail");
-    config_site(config, &config->group[0], &site);
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert_str_eq(site.node[0].transport, "winrm");
-    loads(WINDOWS("user='baton@X.ORG' password='s' fingerprint='AB:"
-                  "ababababababababababababababababababababababababababababababab' "));
+    expect_loads(WINDOWS("user='baton@X.ORG' password='s' fingerprint='AB:"
+                         "ababababababababababababababababababababababababababababababab' "));
     node = &config->group[0].node[0];
     ck_assert_int_eq(node->winrm.auth, CONFIG_NEGOTIATE);
     ck_assert_str_eq(
@@ -144,8 +145,8 @@ TEST(the_host_of_a_fence_is_reached_by_winrm_and_is_no_node)
 {
     const struct config_node *host;
 
-    put("token", "x", 1, 0400);
-    loads(HOST("hv01", "<winrm user='baton' password='s'/>"));
+    write_file("token", "x", 1, 0400);
+    expect_loads(HOST("hv01", "<winrm user='baton' password='s'/>"));
     host = config_find_node(&config->group[0], "hv01");
     ck_assert_int_eq(config->group[0].n_nodes, 2);
     ck_assert_int_eq(host->transport, CONFIG_WINRM);
@@ -171,13 +172,13 @@ static const struct {
     {WINDOWS("user='a' password='s' auth='basic'"), CONFIG_HTTPS, 5986},
 };
 
-TEST_EACH(https_is_a_must_if_anything_speaks_of_it, COUNT(schemes))
+TEST_EACH(https_is_required_if_any_attribute_implies_it, COUNT(schemes))
 {
     struct site site;
 
-    put("token", "x", 1, 0400);
-    loads(schemes[_i].xml);
-    config_site(config, &config->group[0], &site);
+    write_file("token", "x", 1, 0400);
+    expect_loads(schemes[_i].xml);
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert_int_eq(config->group[0].node[0].winrm.scheme, schemes[_i].scheme);
     ck_assert_int_eq(site.node[0].login_port, schemes[_i].port);
 }
@@ -186,9 +187,9 @@ TEST(the_controller_is_the_local_node_and_not_one_behind_a_forwarded_port)
 {
     struct site site;
 
-    loads(
+    expect_loads(
         GROUP(POLICY NODES "<node name='tunnel' address='127.0.0.1' priority='3'><ssh/></node>\n"));
-    config_site(config, &config->group[0], &site);
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert(!site.is_controller[0]);
     ck_assert(site.is_controller[1]); /* <local/> */
     ck_assert(!site.is_controller[2]);
@@ -198,9 +199,9 @@ TEST(a_windows_node_is_reached_by_ssh)
 {
     struct site site;
 
-    put("token", "x", 1, 0400);
-    loads(SHARE("path='\\\\n\\s' user='n\\mail' password='s'"));
-    config_site(config, &config->group[0], &site);
+    write_file("token", "x", 1, 0400);
+    expect_loads(SHARE("path='\\\\n\\s' user='n\\mail' password='s'"));
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert(config_node_is_windows(&config->group[0].node[0]));
     ck_assert_str_eq(site.node[0].transport, "ssh-powershell");
     ck_assert_str_eq(config->group[0].share_user, "n\\mail");
@@ -208,7 +209,7 @@ TEST(a_windows_node_is_reached_by_ssh)
 
 static const struct {
     const char *xml;
-    const char *says;
+    const char *message;
 } bad_winrm[] = {
     {WINDOWS("password='s'"), "<winrm> needs the attribute \"user\""},
     {WINDOWS("user='a' auth='basic'"), "needs password="},
@@ -230,32 +231,33 @@ static const struct {
 
 TEST_EACH(a_bad_winrm_is_refused, COUNT(bad_winrm))
 {
-    put("token", "x", 1, 0400);
-    ck_assert_int_ne(load_bytes(bad_winrm[_i].xml, strlen(bad_winrm[_i].xml)), BATON_OK);
-    ck_assert_msg(strstr(error.text, bad_winrm[_i].says) != NULL, "%s", error.text);
+    write_file("token", "x", 1, 0400);
+    ck_assert_int_ne(load_config_bytes(bad_winrm[_i].xml, strlen(bad_winrm[_i].xml)), BATON_OK);
+    ck_assert_msg(strstr(error.text, bad_winrm[_i].message) != NULL, "%s", error.text);
 }
 
 TEST(relative_paths_are_made_absolute)
 {
     char *before = getcwd(NULL, 0);
 
-    put("baton.xml", TOP("<state directory='s'/>"), strlen(TOP("<state directory='s'/>")), 0644);
+    write_file(
+        "baton.xml", TOP("<state directory='s'/>"), strlen(TOP("<state directory='s'/>")), 0644);
     ck_assert_int_eq(chdir(directory), 0);
     ck_assert_msg(config_load("baton.xml", &config, &error) == BATON_OK, "%s", error.text);
     ck_assert_int_eq(chdir(before), 0);
     free(before);
-    ck_assert_str_eq(config->state_directory, in("s"));
-    ck_assert_str_eq(config->group[0].policy_file, in("p.lua"));
+    ck_assert_str_eq(config->state_directory, get_path("s"));
+    ck_assert_str_eq(config->group[0].policy_file, get_path("p.lua"));
 }
 
-TEST(a_policy_sees_its_site)
+TEST(site_is_built_from_the_configuration)
 {
     struct site site;
 
-    put("token", "x", 1, 0400);
-    loads("<baton><secret name='hook' file='token'/><group name='mail'>" POLICY NODES
-          "<ping-host address='10.9.0.253' port='53'/></group></baton>");
-    config_site(config, &config->group[0], &site);
+    write_file("token", "x", 1, 0400);
+    expect_loads("<baton><secret name='hook' file='token'/><group name='mail'>" POLICY NODES
+                 "<ping-host address='10.9.0.253' port='53'/></group></baton>");
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert_str_eq(site.group, "mail");
     ck_assert_int_eq(site.n_nodes, 2);
     ck_assert_str_eq(site.node[0].transport, "ssh");
@@ -267,7 +269,7 @@ TEST(a_policy_sees_its_site)
 
 TEST(the_shipped_example_loads)
 {
-    /* It is loaded in the folder where its policy is. */
+    /* The example's policy file must exist in the configuration's directory. */
     FILE *example = fopen(SOURCE_DIR "/core/config/example.xml", "rb");
     char text[8192];
     size_t len;
@@ -275,8 +277,8 @@ TEST(the_shipped_example_loads)
     ck_assert_ptr_nonnull(example);
     len = fread(text, 1, sizeof text, example);
     fclose(example);
-    put("postfix-floating-ip.lua", "return policy {}\n", 17, 0644);
-    ck_assert_msg(load_bytes(text, len) == BATON_OK, "%s", error.text);
+    write_file("postfix-floating-ip.lua", "return policy {}\n", 17, 0644);
+    ck_assert_msg(load_config_bytes(text, len) == BATON_OK, "%s", error.text);
     ck_assert_int_eq(config->group[0].n_nodes, 2);
     ck_assert_str_eq(config->group[0].node[1].ssh.user, "root");
 }
@@ -287,22 +289,22 @@ TEST(any_order_and_utf16_are_fine)
     char wide[2 * sizeof plain];
     size_t i;
 
-    loads(GROUP(NODES POLICY));
+    expect_loads(GROUP(NODES POLICY));
     wide[0] = (char)0xff;
     wide[1] = (char)0xfe;
     for (i = 0; i < sizeof plain - 1; i++) {
         wide[2 + 2 * i] = plain[i];
         wide[3 + 2 * i] = 0;
     }
-    ck_assert_msg(load_bytes(wide, 2 * sizeof plain) == BATON_OK, "%s", error.text);
+    ck_assert_msg(load_config_bytes(wide, 2 * sizeof plain) == BATON_OK, "%s", error.text);
 }
 
-/* ---- Bad by the schema ---- */
+/* ---- Invalid configurations ---- */
 
 static const struct {
     const char *xml;
     int line;
-    const char *says;
+    const char *message;
 } bad[] = {
     {TOP("<statr/>\n"), 2,
      "unknown element <statr> in <baton>; allowed there: <daemon>, <state>, <control>, <api>, "
@@ -313,7 +315,7 @@ static const struct {
      "unknown attribute \"colour\" of <log>; it may have: to, level"},
     {TOP("<log to='printer'/>\n"), 2,
      "to=\"printer\" isn't known; it may be: stderr, syslog, journald"},
-    {TOP("<log/>\n<log/>\n"), 3, "<log> is there twice in <baton>"},
+    {TOP("<log/>\n<log/>\n"), 3, "<log> appears twice in <baton>"},
     {TOP("<control/>\n"), 2, "<control> needs the attribute \"socket\""},
     {TOP("hello\n"), 2, "there is text in <baton>, \"hello\""},
     {"<baton/>\n", 1, "<baton> needs a <group>"},
@@ -322,7 +324,7 @@ static const struct {
     {GROUP(NODES), 2, "has nothing to run: add <resources>"},
     {GROUP(POLICY), 2, "<group> needs a <node>"},
     {GROUP(POLICY NODES "<node name='x' address='10.9.0.3' priority='3'/>\n"), 6,
-     "needs one way to reach it, <ssh/>, <winrm/> or <local/>, and has none"},
+     "needs exactly one transport, <ssh/>, <winrm/> or <local/>, and has none"},
     {GROUP(POLICY NODES "<node name='x' address='10.9.0.3' priority='3'><ssh/><local/></node>\n"),
      6, "more than one"},
     {GROUP(POLICY "<node name='x' address='10.9.0.3' priority='3'><local user='a'/></node>\n"), 4,
@@ -331,13 +333,13 @@ static const struct {
     {TOP("<state keep='7 days'/>\n"), 2, "keep=\"7 days\" must be a number with ms, s, m, h or d"},
     {TOP("<state keep='0s'/>\n"), 2, "keep=\"0s\""},
     {TOP("<state keep='99999999999999999999d'/>\n"), 2, "must be a number with"},
-    {TOP("<state directory=''/>\n"), 2, "<state>: directory is empty"},
+    {TOP("<state directory=''/>\n"), 2, "<state>: directory: the attribute is empty"},
     {TOP("<hooks user='no one'/>\n"), 2, "must be a user name"},
     {TOP("<hooks user='nosuchuser-7'/>\n"), 0, "no user \"nosuchuser-7\""},
     {TOP("<hooks directory='gone'/>\n"), 2, "gone: No such file"},
-    {TOP("<lua directory='p.lua'/>\n"), 2, "is not a folder"},
+    {TOP("<lua directory='p.lua'/>\n"), 2, "is not a directory"},
     {"<baton><group name='-x'>\n" POLICY NODES "</group></baton>", 1,
-     "name=\"-x\" must be letters"},
+     "name=\"-x\" must be a name of at most 63 letters"},
     {GROUP(POLICY NODES "<resources><address ip='10.9.0.300/24'/></resources>\n"), 6,
      "ip=\"10.9.0.300/24\" must be an address with its prefix length"},
     {GROUP(POLICY NODES "<resources><address ip='10.9.0.100'/></resources>\n"), 6,
@@ -363,10 +365,10 @@ static const struct {
     {GROUP(POLICY NODES "<gateway address='gw'/>\n"), 6, "must be an IPv4 or IPv6 address"},
     {GROUP(POLICY NODES "<gateway address='0.0.0.0'/>\n"), 6, "must be an IPv4 or IPv6 address"},
     {GROUP(POLICY NODES "<gateway address='10.9.0.1'/>\n"), 4,
-     "<gateway> has the address 10.9.0.1 of node \"server01\", which is silent when"},
+     "<gateway> has the address 10.9.0.1 of node \"server01\", which stops answering when"},
     {GROUP(POLICY NODES
            "<resources><address ip='10.9.0.9/24'/></resources><gateway address='10.9.0.9'/>\n"),
-     2, "<gateway> has the floating address 10.9.0.9, which is silent when"},
+     2, "<gateway> has the floating address 10.9.0.9, which stops answering when"},
     {GROUP(POLICY NODES "<ping-host address='10.9.0.2' port='25'/>\n"), 5,
      "<ping-host> has the address 10.9.0.2 of node \"server02\""},
     {GROUP(POLICY NODES "<resources><address ip='fd00::9/64'/></resources><ping-host "
@@ -379,10 +381,10 @@ static const struct {
     {GROUP("<policy file='p.lua' memory='12'/>\n" NODES), 3, "memory=\"12\" must be from 256K"},
     {GROUP("<policy file='p.lua' memory='4MB'/>\n" NODES), 3, "memory=\"4MB\" must be a number"},
     {GROUP("<policy file='p.lua' instructions='7'/>\n" NODES), 3, "a number from 1000"},
-    {GROUP("<policy file='q.lua'/>\n" NODES), 3, "q.lua, and none is shipped as"},
+    {GROUP("<policy file='q.lua'/>\n" NODES), 3, "q.lua, and no shipped policy"},
     {GROUP("<policy file='.'/>\n" NODES), 3, "is not a regular file"},
     {GROUP("<policy file='p.lua'><set name='a b' value=''/></policy>\n" NODES), 3,
-     "must be letters"},
+     "must be a name of at most 63 letters"},
     {GROUP(
          "<policy file='p.lua'><set name='a' value=''/>\n<set name='a' value=''/></policy>" NODES),
      4, "\"a\" is set twice"},
@@ -399,7 +401,7 @@ static const struct {
     {GROUP(POLICY "<node name='x' address='10.9.0.3' priority='1'>\n"
                   "<ssh identity='gone'/></node>\n"),
      5, "<ssh>: identity"},
-    /* Together. */
+    /* Conflicts between elements. */
     {GROUP(POLICY NODES "<node name='server01' address='10.9.0.3' priority='3'><ssh/></node>\n"), 6,
      "two nodes are named \"server01\""},
     {GROUP(POLICY NODES "<node name='c' address='10.9.0.2' priority='3'><ssh/></node>\n"), 6,
@@ -427,7 +429,7 @@ static const struct {
     {TOP("<secret name='a' file='gone'/>\n"), 2, "secret>: file"},
     {TOP("<api address='0.0.0.1'/>\n"), 2, "must be an IPv4 or IPv6 address of this host"},
     {TOP("<api address='localhost'/>\n"), 2, "0.0.0.0 or :: for all"},
-    /* Not even XML. */
+    /* Malformed XML. */
     {"<baton>\n<group name='mail'>\n" POLICY, 4, "not well-formed XML"},
     {"<baton>\n<group name='mail>\n</baton>", 3, "not well-formed XML"},
     {"<baton>\n<group name='\xff\xfe'/></baton>", 2, "save the file as UTF-8"},
@@ -436,16 +438,17 @@ static const struct {
     {"<baton>&amp;&nothing;</baton>", 1, "write & as &amp;"},
 };
 
-TEST_EACH(what_is_wrong_is_said_with_its_line, COUNT(bad))
+TEST_EACH(errors_are_reported_with_their_line, COUNT(bad))
 {
-    refused(bad[_i].xml, bad[_i].line, bad[_i].says);
+    expect_refused(bad[_i].xml, bad[_i].line, bad[_i].message);
 }
 
-/* libxml2 has no line for it. */
-TEST(bytes_that_the_named_encoding_does_not_have_are_said)
+/* libxml2 reports no line number for this error. */
+TEST(invalid_bytes_for_the_declared_encoding_are_reported)
 {
     ck_assert_int_eq(
-        load("<?xml version='1.0' encoding='EUC-JP'?><baton>\xe9\xff</baton>"), BATON_INVALID);
+        load_config("<?xml version='1.0' encoding='EUC-JP'?><baton>\xe9\xff</baton>"),
+        BATON_INVALID);
     ck_assert_msg(strstr(error.text, "save the file as UTF-8") != NULL, "%s", error.text);
 }
 
@@ -454,9 +457,9 @@ TEST(all_errors_are_collected_in_the_order_of_the_lines)
     const char *first, *second, *third;
 
     ck_assert_int_eq(
-        load(GROUP("<policy file='p.lua' memory='x'/>\n"
-                   "<node name='a' address='nowhere' priority='1'><local/></node>\n"
-                   "<frob/>\n")),
+        load_config(GROUP("<policy file='p.lua' memory='x'/>\n"
+                          "<node name='a' address='nowhere' priority='1'><local/></node>\n"
+                          "<frob/>\n")),
         BATON_INVALID);
     first = strstr(error.text, ":3: <policy>: memory");
     second = strstr(error.text, "\n");
@@ -478,62 +481,62 @@ TEST(more_errors_than_fit_are_counted)
     }
     fputs("<group name='mail'>" POLICY NODES "</group></baton>", out);
     fclose(out);
-    ck_assert_int_eq(load(xml), BATON_INVALID);
-    says("baton.xml:2: unknown element");
-    says("\n… and 2");
+    ck_assert_int_eq(load_config(xml), BATON_INVALID);
+    expect_error("baton.xml:2: unknown element");
+    expect_error("\n… and 2");
     ck_assert_uint_lt(strlen(error.text), BATON_ERROR_TEXT_MAX);
 }
 
 /* ---- Files ---- */
 
-TEST(files_that_are_no_configuration_are_named)
+TEST(unusable_configuration_files_are_reported)
 {
     char *big = malloc((16 << 20) + 10);
 
-    ck_assert_int_eq(config_load(in("gone.xml"), &config, &error), BATON_NOT_FOUND);
-    says("gone.xml: can't be opened");
+    ck_assert_int_eq(config_load(get_path("gone.xml"), &config, &error), BATON_NOT_FOUND);
+    expect_error("gone.xml: can't be opened");
     ck_assert_int_eq(config_load(directory, &config, &error), BATON_INVALID);
-    says("is a directory");
-    ck_assert_int_eq(load(""), BATON_INVALID);
-    says("is empty");
-    ck_assert_int_eq(mkfifo(in("pipe"), 0600), 0);
-    ck_assert_int_eq(config_load(in("pipe"), &config, &error), BATON_INVALID);
-    says("not a regular file");
+    expect_error("is a directory");
+    ck_assert_int_eq(load_config(""), BATON_INVALID);
+    expect_error("is empty");
+    ck_assert_int_eq(mkfifo(get_path("pipe"), 0600), 0);
+    ck_assert_int_eq(config_load(get_path("pipe"), &config, &error), BATON_INVALID);
+    expect_error("not a regular file");
     memset(big, ' ', (16 << 20) + 10);
-    ck_assert_int_eq(load_bytes(big, (16 << 20) + 10), BATON_LIMIT);
-    says("larger than 16 MiB");
+    ck_assert_int_eq(load_config_bytes(big, (16 << 20) + 10), BATON_LIMIT);
+    expect_error("larger than 16 MiB");
     free(big);
-    put("baton.xml", GOOD, strlen(GOOD), 0666);
-    ck_assert_int_eq(config_load(in("baton.xml"), &config, &error), BATON_INVALID);
-    says("written by everybody");
+    write_file("baton.xml", GOOD, strlen(GOOD), 0666);
+    ck_assert_int_eq(config_load(get_path("baton.xml"), &config, &error), BATON_INVALID);
+    expect_error("written by everybody");
 }
 
-TEST(every_cut_off_file_is_refused)
+TEST(every_truncated_file_is_refused)
 {
     size_t len;
 
     for (len = 0; len < strlen(GOOD) - 1; len++) {
-        ck_assert_msg(load_bytes(GOOD, len) != BATON_OK, "loaded with %zu bytes", len);
+        ck_assert_msg(load_config_bytes(GOOD, len) != BATON_OK, "loaded with %zu bytes", len);
     }
-    ck_assert_int_eq(load_bytes(GOOD, len), BATON_OK);
+    ck_assert_int_eq(load_config_bytes(GOOD, len), BATON_OK);
 }
 
 TEST(secrets_that_others_can_read_are_refused)
 {
     static const char xml[] = TOP("<secret name='hook' file='token'/>\n");
 
-    put("token", "x", 1, 0600);
-    loads(xml);
-    put("token", "x", 1, 0640);
-    refused(xml, 2, "can be read by others than its owner (mode 0640): chmod 600 /");
-    put("token", "x", 1, 0602);
-    refused(xml, 2, "can be written by everybody");
-    put("token", "x", 1, 0620);
-    refused(xml, 2, "can be written by its group");
+    write_file("token", "x", 1, 0600);
+    expect_loads(xml);
+    write_file("token", "x", 1, 0640);
+    expect_refused(xml, 2, "can be read by others than its owner (mode 0640): chmod 600 /");
+    write_file("token", "x", 1, 0602);
+    expect_refused(xml, 2, "can be written by everybody");
+    write_file("token", "x", 1, 0620);
+    expect_refused(xml, 2, "can be written by its group");
     if (geteuid() == 0) {
-        put("token", "x", 1, 0600);
-        ck_assert_int_eq(chown(in("token"), 12345, 0), 0);
-        refused(xml, 2, "belongs to user 12345, neither root nor");
+        write_file("token", "x", 1, 0600);
+        ck_assert_int_eq(chown(get_path("token"), 12345, 0), 0);
+        expect_refused(xml, 2, "belongs to user 12345, neither root nor");
     }
     ck_assert_ptr_null(strstr(error.text, "x\n"));
 }
@@ -544,18 +547,18 @@ TEST(keys_that_others_can_read_are_refused)
         GROUP(POLICY "<node name='x' address='10.9.0.3' priority='1'><ssh identity='id' "
                      "known-hosts='known'/></node>\n");
 
-    put("id", "x", 1, 0600);
-    put("known", "x", 1, 0644);
-    loads(xml);
-    put("id", "x", 1, 0644);
-    refused(xml, 4, "identity");
-    put("id", "x", 1, 0600);
-    put("known", "x", 1, 0664);
-    refused(xml, 4, "known-hosts");
+    write_file("id", "x", 1, 0600);
+    write_file("known", "x", 1, 0644);
+    expect_loads(xml);
+    write_file("id", "x", 1, 0644);
+    expect_refused(xml, 4, "identity");
+    write_file("id", "x", 1, 0600);
+    write_file("known", "x", 1, 0664);
+    expect_refused(xml, 4, "known-hosts");
 }
 
-/* Who acts by a configuration looks at everything that it names, and at the way there. */
-TEST(a_daemon_is_as_careful_with_every_kind_of_file)
+/* The daemon checks the permissions of every referenced file and of its parent directories. */
+TEST(daemon_checks_permissions_of_every_referenced_file)
 {
     static const char xml[] =
         "<baton><lua directory='lua'/><hooks directory='hooks'/><secret name='s' file='secret'/>\n"
@@ -572,28 +575,30 @@ TEST(a_daemon_is_as_careful_with_every_kind_of_file)
                 {"api.key", 0600},   {"id", 0600},     {"staff.pem", 0644}, {"known", 0644},
                 {"ssh", 0644},       {"keytab", 0600}, {"ca.pem", 0644},    {"lua", 0755},
                 {"hooks", 0755}};
-    char says_path[300];
+    char expected[300];
 
     for (size_t i = 1; i < sizeof file / sizeof file[0]; i++) {
         if (file[i].good == 0755) {
-            ck_assert_int_eq(mkdir(in(file[i].name), 0755), 0);
+            ck_assert_int_eq(mkdir(get_path(file[i].name), 0755), 0);
         } else {
-            put(file[i].name, "x", 1, file[i].good);
+            write_file(file[i].name, "x", 1, file[i].good);
         }
     }
-    ck_assert_msg(load_as(xml, NULL) == BATON_OK, "%s", error.text);
+    ck_assert_msg(load_config_as(xml, NULL) == BATON_OK, "%s", error.text);
     config_free(config);
     config = NULL;
     for (size_t i = 0; i < sizeof file / sizeof file[0]; i++) {
-        ck_assert_int_eq(chmod(in(file[i].name), file[i].good | 020), 0);
-        ck_assert_int_eq(config_load_as(in("baton.xml"), NULL, &config, &error), BATON_INVALID);
-        snprintf(says_path, sizeof says_path, "): chmod g-w %s", in(file[i].name));
-        says(says_path);
-        ck_assert_int_eq(chmod(in(file[i].name), file[i].good), 0);
+        ck_assert_int_eq(chmod(get_path(file[i].name), file[i].good | 020), 0);
+        ck_assert_int_eq(
+            config_load_for_daemon(get_path("baton.xml"), NULL, &config, &error), BATON_INVALID);
+        snprintf(expected, sizeof expected, "): chmod g-w %s", get_path(file[i].name));
+        expect_error(expected);
+        ck_assert_int_eq(chmod(get_path(file[i].name), file[i].good), 0);
     }
     ck_assert_int_eq(chmod(directory, 0770), 0);
-    ck_assert_int_eq(config_load_as(in("baton.xml"), NULL, &config, &error), BATON_INVALID);
-    says("can be written by its group (mode 0770): chmod g-w /");
+    ck_assert_int_eq(
+        config_load_for_daemon(get_path("baton.xml"), NULL, &config, &error), BATON_INVALID);
+    expect_error("can be written by its group (mode 0770): chmod g-w /");
     ck_assert_int_eq(chmod(directory, 0700), 0);
 }
 
@@ -603,17 +608,17 @@ TEST(a_doctype_is_refused_before_it_can_do_anything)
 {
     char xml[1000];
 
-    put("outside", "SEEN-IT", 7, 0644);
+    write_file("outside", "SEEN-IT", 7, 0644);
     snprintf(
         xml, sizeof xml,
         "<?xml version='1.0'?>\n<!DOCTYPE baton [<!ENTITY x SYSTEM 'file://%s'>]>\n"
         "<baton><state directory='d'/>&x;</baton>",
-        in("outside"));
-    refused(xml, 2, "a DOCTYPE isn't allowed");
+        get_path("outside"));
+    expect_refused(xml, 2, "a DOCTYPE isn't allowed");
     ck_assert_ptr_null(strstr(error.text, "SEEN-IT"));
     snprintf(xml, sizeof xml, "<!DOCTYPE baton SYSTEM 'http://127.0.0.1:9/x.dtd'>\n" GOOD);
-    refused(xml, 1, "a DOCTYPE isn't allowed");
-    refused(
+    expect_refused(xml, 1, "a DOCTYPE isn't allowed");
+    expect_refused(
         "<!DOCTYPE baton [<!ENTITY a 'ha'><!ENTITY b '&a;&a;&a;&a;&a;&a;&a;&a;&a;&a;'>\n"
         "<!ENTITY c '&b;&b;&b;&b;&b;&b;&b;&b;&b;&b;'><!ENTITY d '&c;&c;&c;&c;&c;&c;&c;&c;&c;&c;'>\n"
         "<!ENTITY e '&d;&d;&d;&d;&d;&d;&d;&d;&d;&d;'><!ENTITY f "
@@ -624,7 +629,8 @@ TEST(a_doctype_is_refused_before_it_can_do_anything)
 
 static int opened;
 
-static xmlParserInputPtr on_external(const char *url, const char *id, xmlParserCtxtPtr parser)
+static xmlParserInputPtr on_external_entity(
+    const char *url, const char *id, xmlParserCtxtPtr parser)
 {
     (void)url;
     (void)id;
@@ -633,15 +639,15 @@ static xmlParserInputPtr on_external(const char *url, const char *id, xmlParserC
     return NULL;
 }
 
-TEST(no_other_file_is_ever_asked_for)
+TEST(external_entities_are_never_loaded)
 {
     xmlExternalEntityLoader before = xmlGetExternalEntityLoader();
 
-    xmlSetExternalEntityLoader(on_external);
-    load("<!DOCTYPE baton [<!ENTITY % x SYSTEM 'file:///etc/passwd'> %x;]>\n" GOOD);
-    load("<!DOCTYPE baton SYSTEM 'file:///etc/passwd'>\n" GOOD);
-    loads("<?xml-stylesheet href='file:///etc/passwd'?>" GOOD);
-    refused(
+    xmlSetExternalEntityLoader(on_external_entity);
+    load_config("<!DOCTYPE baton [<!ENTITY % x SYSTEM 'file:///etc/passwd'> %x;]>\n" GOOD);
+    load_config("<!DOCTYPE baton SYSTEM 'file:///etc/passwd'>\n" GOOD);
+    expect_loads("<?xml-stylesheet href='file:///etc/passwd'?>" GOOD);
+    expect_refused(
         GROUP(POLICY NODES "<xi:include xmlns:xi='http://www.w3.org/2001/XInclude' "
                            "href='file:///etc/passwd' parse='text'/>\n"),
         6, "unknown element <include>");
@@ -653,22 +659,22 @@ TEST(no_other_file_is_ever_asked_for)
 
 #define FAILOVER GROUP(POLICY NODES "<smartermail failover-config='failoverConfig.xml'/>\n")
 
-static void put_failover(const char *text)
+static void write_failover_config(const char *text)
 {
-    put("failoverConfig.xml", text, strlen(text), 0644);
+    write_file("failoverConfig.xml", text, strlen(text), 0644);
 }
 
 TEST(a_floating_address_may_be_on_a_tiny_network_or_all_on_one_machine)
 {
-    loads(GROUP("<resources><address ip='10.9.0.8/31'/></resources>" POLICY NODES));
-    loads(GROUP("<resources><address ip='10.9.0.9/31'/></resources>" POLICY NODES));
-    loads(GROUP("<resources><address ip='10.9.0.255/32'/></resources>" POLICY NODES));
-    loads(GROUP("<resources><address ip='10.9.0.255/23'/></resources>" POLICY NODES));
-    loads(GROUP("<resources><address ip='fd00::/127'/></resources>" POLICY NODES));
-    loads(GROUP("<resources><address ip='fd00::ffff/112'/></resources>" POLICY NODES));
-    loads(GROUP("<resources><address ip='127.0.0.100/8'/></resources>" POLICY
-                "<node name='a' address='127.0.0.1' priority='1'><ssh/></node>"
-                "<node name='b' address='127.0.0.2' priority='2'><ssh/></node>"));
+    expect_loads(GROUP("<resources><address ip='10.9.0.8/31'/></resources>" POLICY NODES));
+    expect_loads(GROUP("<resources><address ip='10.9.0.9/31'/></resources>" POLICY NODES));
+    expect_loads(GROUP("<resources><address ip='10.9.0.255/32'/></resources>" POLICY NODES));
+    expect_loads(GROUP("<resources><address ip='10.9.0.255/23'/></resources>" POLICY NODES));
+    expect_loads(GROUP("<resources><address ip='fd00::/127'/></resources>" POLICY NODES));
+    expect_loads(GROUP("<resources><address ip='fd00::ffff/112'/></resources>" POLICY NODES));
+    expect_loads(GROUP("<resources><address ip='127.0.0.100/8'/></resources>" POLICY
+                       "<node name='a' address='127.0.0.1' priority='1'><ssh/></node>"
+                       "<node name='b' address='127.0.0.2' priority='2'><ssh/></node>"));
 }
 
 TEST(a_group_has_several_addresses)
@@ -676,14 +682,16 @@ TEST(a_group_has_several_addresses)
     struct site site;
     char text[SITE_ADDRESSES_TEXT_MAX];
 
-    loads(GROUP("<resources><address ip='10.9.0.100/24, FD00:0::100/64\n 10.9.0.101/24' "
-                "interface='eth0'/>\n"
-                "<address ip='10.8.0.100/16' interface='eth1'/></resources>\n" POLICY NODES));
-    config_site(config, &config->group[0], &site);
+    expect_loads(
+        GROUP("<resources><address ip='10.9.0.100/24, FD00:0::100/64\n 10.9.0.101/24' "
+              "interface='eth0'/>\n"
+              "<address ip='10.8.0.100/16' interface='eth1'/></resources>\n" POLICY NODES));
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert_str_eq(
-        site_addresses_text(&site, text), "10.9.0.100/24 fd00::100/64 10.9.0.101/24 10.8.0.100/16");
-    ck_assert_str_eq(site_address(&site, 2).interface, "eth0");
-    ck_assert_str_eq(site_address(&site, 3).interface, "eth1");
+        site_format_floating_ips(&site, text),
+        "10.9.0.100/24 fd00::100/64 10.9.0.101/24 10.8.0.100/16");
+    ck_assert_str_eq(site_get_floating_ip(&site, 2).interface, "eth0");
+    ck_assert_str_eq(site_get_floating_ip(&site, 3).interface, "eth1");
 }
 
 #define SECOND(ip)                                                                                 \
@@ -691,19 +699,22 @@ TEST(a_group_has_several_addresses)
 
 TEST(each_address_is_checked_at_its_line)
 {
-    refused(GROUP(SECOND("fd00:0::100/128") POLICY NODES), 4, "address fd00::100/128 twice");
-    refused(GROUP(SECOND("10.9.0.101/24 10.9.0.1o2/24") POLICY NODES), 4, "\"10.9.0.1o2/24\"");
-    refused(GROUP(SECOND("10.9.0.101/24 fd00::101") POLICY NODES), 4, "with its prefix length");
-    refused(GROUP(SECOND(",") POLICY NODES), 4, "has no ip");
-    refused(GROUP(SECOND("127.0.0.9/8") POLICY NODES), 4, "no client can reach");
-    refused(GROUP(SECOND("10.9.0.2/24") POLICY NODES), 7, "has the floating address 10.9.0.2");
-    refused(
+    expect_refused(GROUP(SECOND("fd00:0::100/128") POLICY NODES), 4, "address fd00::100/128 twice");
+    expect_refused(
+        GROUP(SECOND("10.9.0.101/24 10.9.0.1o2/24") POLICY NODES), 4, "\"10.9.0.1o2/24\"");
+    expect_refused(
+        GROUP(SECOND("10.9.0.101/24 fd00::101") POLICY NODES), 4, "with its prefix length");
+    expect_refused(GROUP(SECOND(",") POLICY NODES), 4, "has no ip");
+    expect_refused(GROUP(SECOND("127.0.0.9/8") POLICY NODES), 4, "no client can reach");
+    expect_refused(
+        GROUP(SECOND("10.9.0.2/24") POLICY NODES), 7, "has the floating address 10.9.0.2");
+    expect_refused(
         GROUP(SECOND("10.9.0.101/24") "<gateway address='10.9.0.101'/>" POLICY NODES), 2,
         "<gateway> has the floating address");
-    refused(
+    expect_refused(
         GROUP(SECOND("10.9.0.101/24' interface='eth0") POLICY NODES), 3,
         "has no interface, but another one has");
-    refused(
+    expect_refused(
         TOP("<group name='web'>" SECOND("10.9.0.101/24") POLICY NODES
             "</group>\n"
             "<group name='ftp'><resources><address ip='10.9.0.7/24 "
@@ -711,8 +722,9 @@ TEST(each_address_is_checked_at_its_line)
         8, "two groups have the floating address 10.9.0.101/24");
 }
 
-/* A group with `addresses` addresses and `units` units. Element n is in line 3 + n. */
-static const char *group_of_size(int addresses, int units)
+/* Returns a configuration with `addresses` addresses and `units` units. Element n is on line 3 +
+ * n. */
+static const char *format_group_of_size(int addresses, int units)
 {
     static char list[8192], text[9000];
     size_t len = 0;
@@ -728,30 +740,30 @@ static const char *group_of_size(int addresses, int units)
 
 TEST(a_group_has_at_most_64_addresses_and_32_other_resources)
 {
-    loads(group_of_size(64, 32));
+    expect_loads(format_group_of_size(64, 32));
     ck_assert_int_eq(config->group[0].n_resources, 96);
-    refused(group_of_size(65, 0), 3 + 65, "at most 64 floating addresses");
-    refused(group_of_size(1, 33), 3 + 34, "at most 32 resources");
+    expect_refused(format_group_of_size(65, 0), 3 + 65, "at most 64 floating addresses");
+    expect_refused(format_group_of_size(1, 33), 3 + 34, "at most 32 resources");
 }
 
 TEST(resources_and_requirements_keep_their_order_attributes_and_lines)
 {
     struct site site;
 
-    loads(GROUP("<require unit='haproxy.service' port='80'/><resources>\n"
-                "<own-kind name='data'><set name='options' value=''/></own-kind>\n"
-                "<address ip='10.9.0.100/24 FD00:0::100/64' interface='eth0'/>\n"
-                "<unit name='apache2.service' port='80'/></resources>\n"
-                "<node name='b' address='10.9.0.2'><ssh/></node>"
-                "<node name='a' address='10.9.0.1'><ssh/></node>"));
-    config_site(config, &config->group[0], &site);
+    expect_loads(GROUP("<require unit='haproxy.service' port='80'/><resources>\n"
+                       "<own-kind name='data'><set name='options' value=''/></own-kind>\n"
+                       "<address ip='10.9.0.100/24 FD00:0::100/64' interface='eth0'/>\n"
+                       "<unit name='apache2.service' port='80'/></resources>\n"
+                       "<node name='b' address='10.9.0.2'><ssh/></node>"
+                       "<node name='a' address='10.9.0.1'><ssh/></node>"));
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert_int_eq(site.n_resources, 4);
     ck_assert_str_eq(site.resource[0].tag, "own-kind");
     ck_assert_str_eq(site.resource[0].setting[0].name, "options");
-    ck_assert_str_eq(site_attribute(&site.resource[2], "ip"), "fd00::100/64");
-    ck_assert_str_eq(site_attribute(&site.resource[3], "port"), "80");
+    ck_assert_str_eq(site_get_element_attribute(&site.resource[2], "ip"), "fd00::100/64");
+    ck_assert_str_eq(site_get_element_attribute(&site.resource[3], "port"), "80");
     ck_assert_int_eq(site.resource[3].line, 6);
-    ck_assert_str_eq(site_attribute(&site.requirement[0], "unit"), "haproxy.service");
+    ck_assert_str_eq(site_get_element_attribute(&site.requirement[0], "unit"), "haproxy.service");
     ck_assert_str_eq(strrchr(config->group[0].policy_file, '/'), "/default.lua");
     ck_assert_str_eq(site.node[0].name, "b");
     ck_assert_int_eq(site.node[1].priority, 2);
@@ -759,29 +771,30 @@ TEST(resources_and_requirements_keep_their_order_attributes_and_lines)
 
 TEST(mistakes_in_resources_are_named)
 {
-    refused(GROUP("<address ip='10.9.0.100/24'/>" POLICY NODES), 3, "unknown element <address>");
-    refused(
+    expect_refused(
+        GROUP("<address ip='10.9.0.100/24'/>" POLICY NODES), 3, "unknown element <address>");
+    expect_refused(
         GROUP("<resources><address ip='10.9.0.9/24' port='1'/></resources>" NODES), 3,
         "unknown attribute \"port\" of <address>");
-    refused(
+    expect_refused(
         GROUP("<resources><unit><unit/></unit></resources>" NODES), 3, "unknown element <unit>");
-    refused(
+    expect_refused(
         GROUP("<resources><x><set name='a' value='1'/>\n<set name='a' "
               "value='2'/></x></resources>" NODES),
         4, "set twice");
-    refused(
+    expect_refused(
         GROUP(POLICY NODES "<node name='c' address='10.9.0.3'><ssh/></node>"), 6,
         "give one to all or to none");
 }
 
-TEST(smartermail_gives_address_share_and_switch)
+TEST(failover_config_provides_address_share_and_enabled_flag)
 {
-    put_failover(
+    write_failover_config(
         "<?xml version='1.0'?><Any xmlns='urn:any'><Deep>\n"
         "<SharedSystemFilesPath> \\\\NAS01\\SmarterMail\\Service </SharedSystemFilesPath>\n"
         "<!-- kept --><FailoverIPAddress>10.9.0.100</FailoverIPAddress></Deep>\n"
         "<IsEnabled>False</IsEnabled></Any>");
-    loads(FAILOVER);
+    expect_loads(FAILOVER);
     ck_assert_str_eq(config->group[0].floating, "10.9.0.100/32");
     ck_assert_str_eq(config->group[0].share, "\\\\NAS01\\SmarterMail");
     ck_assert(!config->group[0].enabled);
@@ -809,13 +822,13 @@ TEST(the_share_is_where_smartermails_service_folder_is)
         snprintf(
             text, sizeof text, "<f><SharedSystemFilesPath>%s</SharedSystemFilesPath></f>",
             paths[i][0]);
-        put_failover(text);
-        loads(FAILOVER);
+        write_failover_config(text);
+        expect_loads(FAILOVER);
         ck_assert_str_eq(config->group[0].share, paths[i][1]);
     }
 }
 
-TEST(what_the_group_says_itself_must_agree_with_smartermail)
+TEST(group_address_must_match_the_failover_config)
 {
     static const char same[] =
         GROUP("<smartermail failover-config='failoverConfig.xml'/>\n"
@@ -825,30 +838,32 @@ TEST(what_the_group_says_itself_must_agree_with_smartermail)
         GROUP("<smartermail failover-config='failoverConfig.xml'/>\n"
               "<resources><address ip='10.9.0.101/24'/></resources>\n" POLICY NODES);
 
-    put_failover("<f><FailoverIPAddress>10.9.0.100</FailoverIPAddress><IsEnabled>True</IsEnabled>"
-                 "<SharedSystemFilesPath>\\\\N\\S</SharedSystemFilesPath></f>");
-    loads(same);
+    write_failover_config(
+        "<f><FailoverIPAddress>10.9.0.100</FailoverIPAddress><IsEnabled>True</IsEnabled>"
+        "<SharedSystemFilesPath>\\\\N\\S</SharedSystemFilesPath></f>");
+    expect_loads(same);
     ck_assert_str_eq(config->group[0].floating, "10.9.0.100/24");
     ck_assert_str_eq(config->group[0].share, "/srv");
     ck_assert(config->group[0].enabled);
-    refused(other, 3, "<address> says 10.9.0.101/24, but FailoverIPAddress in");
-    says("says 10.9.0.100: make them equal");
+    expect_refused(other, 3, "<address> says 10.9.0.101/24, but FailoverIPAddress in");
+    expect_error("says 10.9.0.100: make them equal");
 }
 
 TEST(a_bad_failover_config_is_named_with_its_line)
 {
-    put_failover("<f>\n<IsEnabled>True</IsEnabled>\n<IsEnabled>False</IsEnabled></f>");
-    refused(FAILOVER, 0, "failoverConfig.xml:3: <IsEnabled> is there twice (first in line 2)");
-    put_failover("<f>\n<IsEnabled>maybe</IsEnabled></f>");
-    refused(FAILOVER, 0, "failoverConfig.xml:2: IsEnabled \"maybe\" must be True or False");
-    put_failover("<f>\n<FailoverIPAddress>mail</FailoverIPAddress></f>");
-    refused(FAILOVER, 0, "failoverConfig.xml:2: FailoverIPAddress \"mail\" must be an IPv4");
-    put_failover("<f/>");
-    refused(FAILOVER, 0, "is it SmarterMail's failoverConfig.xml?");
-    put_failover("<f>");
-    refused(FAILOVER, 0, "failoverConfig.xml:1: not well-formed");
-    unlink(in("failoverConfig.xml"));
-    refused(FAILOVER, 0, "failoverConfig.xml: can't be opened");
+    write_failover_config("<f>\n<IsEnabled>True</IsEnabled>\n<IsEnabled>False</IsEnabled></f>");
+    expect_refused(
+        FAILOVER, 0, "failoverConfig.xml:3: <IsEnabled> appears twice (first in line 2)");
+    write_failover_config("<f>\n<IsEnabled>maybe</IsEnabled></f>");
+    expect_refused(FAILOVER, 0, "failoverConfig.xml:2: IsEnabled \"maybe\" must be True or False");
+    write_failover_config("<f>\n<FailoverIPAddress>mail</FailoverIPAddress></f>");
+    expect_refused(FAILOVER, 0, "failoverConfig.xml:2: FailoverIPAddress \"mail\" must be an IPv4");
+    write_failover_config("<f/>");
+    expect_refused(FAILOVER, 0, "is it SmarterMail's failoverConfig.xml?");
+    write_failover_config("<f>");
+    expect_refused(FAILOVER, 0, "failoverConfig.xml:1: not well-formed");
+    unlink(get_path("failoverConfig.xml"));
+    expect_refused(FAILOVER, 0, "failoverConfig.xml: can't be opened");
 }
 
 TEST(a_failover_config_can_be_read_by_itself)
@@ -857,12 +872,12 @@ TEST(a_failover_config_can_be_read_by_itself)
         "<f><FailoverIPAddress/><SharedSystemFilesPath>/x</SharedSystemFilesPath></f>";
     struct config_failover f;
 
-    ck_assert_int_eq(config_parse_failover(text, sizeof text - 1, &f, &error), BATON_OK);
+    ck_assert_int_eq(config_parse_smartermail_xml(text, sizeof text - 1, &f, &error), BATON_OK);
     ck_assert_str_eq(f.shared_system_files_path, "/x");
     ck_assert_ptr_null(f.failover_ip_address);
     ck_assert(f.is_enabled);
     free(f.shared_system_files_path);
-    ck_assert_int_eq(config_parse_failover(text, 10, &f, &error), BATON_INVALID);
+    ck_assert_int_eq(config_parse_smartermail_xml(text, 10, &f, &error), BATON_INVALID);
 }
 
 /* ---- The schema ---- */
@@ -872,7 +887,7 @@ TEST(the_schema_in_the_program_is_the_shipped_one)
     FILE *shipped = fopen(SOURCE_DIR "/core/config/baton.rng", "rb");
     char text[20000];
     size_t len, read_len;
-    const char *schema = config_schema(&len);
+    const char *schema = config_get_schema_text(&len);
 
     ck_assert_ptr_nonnull(shipped);
     read_len = fread(text, 1, sizeof text, shipped);
@@ -881,7 +896,7 @@ TEST(the_schema_in_the_program_is_the_shipped_one)
     ck_assert_mem_eq(schema, text, len);
 }
 
-static void ignore(void *arg, xmlErrorPtr found)
+static void ignore_xml_error(void *arg, xmlErrorPtr found)
 {
     (void)arg;
     (void)found;
@@ -896,9 +911,9 @@ static bool is_valid(xmlRelaxNGValidCtxtPtr valid, const char *xml)
     return wrong == 0;
 }
 
-/* What the walk and the checks refuse as a matter of form, the schema must refuse too, or
- * an editor would call it valid. */
-TEST(the_schema_agrees_about_the_form)
+/* The schema must reject the structural errors that the parser rejects; otherwise an editor would
+ * accept invalid files. */
+TEST(schema_rejects_the_same_structural_errors)
 {
     static const char *const form[] = {
         TOP("<statr/>"),
@@ -914,12 +929,12 @@ TEST(the_schema_agrees_about_the_form)
         GROUP(POLICY "<node name='x' address='10.9.0.3' priority='1'>"
                      "<local/><ssh/></node>")};
     size_t len, i;
-    const char *text = config_schema(&len);
+    const char *text = config_get_schema_text(&len);
     xmlRelaxNGParserCtxtPtr parser = xmlRelaxNGNewMemParserCtxt(text, (int)len);
     xmlRelaxNGPtr schema = xmlRelaxNGParse(parser);
     xmlRelaxNGValidCtxtPtr valid = xmlRelaxNGNewValidCtxt(schema);
 
-    xmlRelaxNGSetValidStructuredErrors(valid, ignore, NULL);
+    xmlRelaxNGSetValidStructuredErrors(valid, ignore_xml_error, NULL);
     for (i = 0; i < sizeof form / sizeof form[0]; i++) {
         ck_assert_msg(!is_valid(valid, form[i]), "the schema allows %s", form[i]);
     }

@@ -1,4 +1,4 @@
-/* <peers> in the configuration: the store, the times, the guardian, and which node this is. */
+/* Tests <peers> and <controllers>: etcd, lease times, the guardian, and the local node's name. */
 #include "fixtures/config_fixture.h"
 #include "unit.h"
 
@@ -14,28 +14,28 @@
 #define ENDPOINT "<endpoint url='https://10.9.0.11:2379'/>"
 #define ETCD     "<etcd>" ENDPOINT "</etcd>\n"
 
-/* On line 2 what `inside` says, the group from line 4 on. */
+/* `inside` is on line 2, and the group starts on line 4. */
 #define PEERS(inside)    "<baton>\n<peers>" inside "</peers>\n" MAIL "</baton>\n"
 #define WITH(inside)     PEERS(ETCD inside) /* `inside` is on line 3 */
 #define IN_GROUP(inside)                    /* on line 5 */                                        \
     "<baton>\n<peers>" ETCD "</peers>\n<group name='mail'>\n" inside POLICY PEER_NODES             \
     "</group>\n</baton>\n"
 
-static void loads_as(const char *text, const char *self)
+static void assert_loads_as(const char *text, const char *self)
 {
-    ck_assert_msg(load_as(text, self) == BATON_OK, "%s", error.text);
+    ck_assert_msg(load_config_as(text, self) == BATON_OK, "%s", error.text);
 }
 
-/* ---- What is read ---- */
+/* ---- Valid configurations ---- */
 
 FIXTURE(.set_up = config_setup, .tear_down = config_teardown)
 
-TEST(a_store_is_all_that_must_be_said)
+TEST(only_etcd_is_required)
 {
     const struct config_peers *p;
     struct lease_times times = lease_times_default();
 
-    loads_as(WITH(""), "server01");
+    assert_loads_as(WITH(""), "server01");
     p = config->peers;
     ck_assert_int_eq(p->etcd.n_endpoints, 1);
     ck_assert_str_eq(p->etcd.endpoint[0], "https://10.9.0.11:2379");
@@ -63,17 +63,17 @@ TEST(the_shipped_example_with_everything_loads)
     fclose(example);
     text[len] = '\0';
     for (i = 0; i < 4; i++) {
-        put(files[i], "x", 1, 0600);
+        write_file(files[i], "x", 1, 0600);
     }
-    put("postfix-floating-ip.lua", "return policy {}\n", 17, 0644);
-    loads_as(text, "server02");
+    write_file("postfix-floating-ip.lua", "return policy {}\n", 17, 0644);
+    assert_loads_as(text, "server02");
     p = config->peers;
     ck_assert_str_eq(p->self, "server02");
     ck_assert_int_eq(p->etcd.n_endpoints, 3);
     ck_assert_str_eq(p->etcd.endpoint[2], "https://10.9.0.13:2379");
-    ck_assert_str_eq(p->etcd.ca_file, in("ca.pem"));
-    ck_assert_str_eq(p->etcd.certificate_file, in("node.pem"));
-    ck_assert_str_eq(p->etcd.key_file, in("node.key"));
+    ck_assert_str_eq(p->etcd.ca_file, get_path("ca.pem"));
+    ck_assert_str_eq(p->etcd.certificate_file, get_path("node.pem"));
+    ck_assert_str_eq(p->etcd.key_file, get_path("node.key"));
     ck_assert_str_eq(p->etcd.user, "baton");
     ck_assert_str_eq(p->etcd.password_secret, "etcd-password");
     ck_assert_int_eq(p->times.ttl_ms, 15000);
@@ -88,55 +88,55 @@ TEST(the_shipped_example_with_everything_loads)
     ck_assert_int_eq(p->failsafe_port, 7400);
     ck_assert_str_eq(p->health_address, "0.0.0.0");
     ck_assert_int_eq(p->health_port, 7401);
-    ck_assert_str_eq(p->failsafe_ca, in("ca.pem"));
-    ck_assert_str_eq(p->failsafe_certificate, in("node.pem"));
-    ck_assert_str_eq(p->failsafe_key, in("node.key"));
+    ck_assert_str_eq(p->failsafe_ca, get_path("ca.pem"));
+    ck_assert_str_eq(p->failsafe_certificate, get_path("node.pem"));
+    ck_assert_str_eq(p->failsafe_key, get_path("node.key"));
 }
 
 TEST(plain_http_is_fine_on_this_machine_and_where_it_is_allowed)
 {
-    loads_as(PEERS("<etcd><endpoint url='http://127.0.0.1:2379'/></etcd>\n"), "server01");
-    loads_as(PEERS("<etcd><endpoint url='http://[::1]:2379'/></etcd>\n"), "server01");
-    loads_as(PEERS("<etcd><endpoint url='http://localhost:2379'/></etcd>\n"), "server01");
-    loads_as(
+    assert_loads_as(PEERS("<etcd><endpoint url='http://127.0.0.1:2379'/></etcd>\n"), "server01");
+    assert_loads_as(PEERS("<etcd><endpoint url='http://[::1]:2379'/></etcd>\n"), "server01");
+    assert_loads_as(PEERS("<etcd><endpoint url='http://localhost:2379'/></etcd>\n"), "server01");
+    assert_loads_as(
         PEERS("<etcd allow-plain='yes'><endpoint url='http://10.9.0.11:2379'/></etcd>\n"),
         "server01");
 }
 
-/* ---- Which node is this one ---- */
+/* ---- Identifying the local node ---- */
 
-TEST(one_file_serves_on_every_node)
+TEST(same_file_works_on_every_node)
 {
     struct site site;
 
-    loads_as(WITH(""), "server02");
+    assert_loads_as(WITH(""), "server02");
     ck_assert_str_eq(config->peers->self, "server02");
     ck_assert_int_eq(config->group[0].self, 1);
     ck_assert_int_eq(config->group[0].node[0].transport, CONFIG_PEER);
     ck_assert_int_eq(config->group[0].node[1].transport, CONFIG_LOCAL);
-    config_site(config, &config->group[0], &site);
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert_str_eq(site.self, "server02");
     ck_assert_str_eq(site.node[0].transport, "peer");
     ck_assert_str_eq(site.node[1].transport, "local");
 
-    loads_as(WITH(""), "server01");
+    assert_loads_as(WITH(""), "server01");
     ck_assert_int_eq(config->group[0].self, 0);
     ck_assert_int_eq(config->group[0].node[0].transport, CONFIG_LOCAL);
     ck_assert_int_eq(config->group[0].node[1].transport, CONFIG_PEER);
 }
 
-TEST(what_the_command_line_says_comes_before_the_file)
+TEST(node_option_overrides_the_self_attribute)
 {
-    static const char said[] =
+    static const char with_self[] =
         "<baton>\n<peers self='server01'>" ETCD "</peers>\n" MAIL "</baton>\n";
 
-    loads_as(said, NULL);
+    assert_loads_as(with_self, NULL);
     ck_assert_str_eq(config->peers->self, "server01");
-    loads_as(said, "server02");
+    assert_loads_as(with_self, "server02");
     ck_assert_str_eq(config->peers->self, "server02");
 }
 
-TEST(without_a_word_it_is_the_node_named_like_the_machine)
+TEST(local_node_defaults_to_the_host_name)
 {
     char name[256] = "", xml[2000];
 
@@ -147,42 +147,43 @@ TEST(without_a_word_it_is_the_node_named_like_the_machine)
         "<baton><peers>" ETCD "</peers><group name='mail'>" POLICY PEER_NODES
         "<node name='%s' address='10.9.0.3' priority='3'/></group></baton>",
         name);
-    loads_as(xml, NULL);
+    assert_loads_as(xml, NULL);
     ck_assert_str_eq(config->peers->self, name);
     ck_assert_int_eq(config->group[0].self, 2);
 }
 
-TEST(who_is_none_of_the_nodes_is_told_how_to_say_which)
+TEST(unknown_local_node_is_refused_with_advice)
 {
-    ck_assert_int_eq(load_as(WITH(""), "server09"), BATON_INVALID);
-    says("baton.xml:2: <peers>: which node is this one? --node server09 is none of them (server01, "
-         "server02): set self=\"NODE\" here, or batond --node NODE");
+    ck_assert_int_eq(load_config_as(WITH(""), "server09"), BATON_INVALID);
+    expect_error("baton.xml:2: <peers>: can't identify the local node: --node server09 is not "
+                 "among the nodes (server01, "
+                 "server02): set self=\"NODE\" here, or run batond --node NODE");
     ck_assert_int_eq(
-        load_as("<baton>\n<peers self='x'>" ETCD "</peers>\n" MAIL "</baton>\n", NULL),
+        load_config_as("<baton>\n<peers self='x'>" ETCD "</peers>\n" MAIL "</baton>\n", NULL),
         BATON_INVALID);
-    says("self= x is none of them");
-    ck_assert_int_eq(load_as(GOOD, "server01"), BATON_INVALID);
-    says("there is no <peers>");
+    expect_error("self= x is not among the nodes");
+    ck_assert_int_eq(load_config_as(GOOD, "server01"), BATON_INVALID);
+    expect_error("there is no <peers>");
 }
 
-TEST(it_can_be_looked_at_anywhere)
+TEST(configuration_can_be_inspected_on_any_host)
 {
     struct site site;
 
-    loads(WITH(""));
+    expect_loads(WITH(""));
     ck_assert_ptr_null(config->peers->self);
     ck_assert_int_eq(config->group[0].self, GROUP_NOBODY);
     ck_assert_int_eq(config->group[0].node[0].transport, CONFIG_PEER);
-    config_site(config, &config->group[0], &site);
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert_str_eq(site.self, "server01");
-    loads(GOOD);
-    config_site(config, &config->group[0], &site);
+    expect_loads(GOOD);
+    config_describe_group_for_policy(config, &config->group[0], &site);
     ck_assert_ptr_null(site.self);
 }
 
-TEST(a_group_of_other_nodes_is_none_of_our_business)
+TEST(group_without_the_local_node_has_no_self)
 {
-    loads_as(
+    assert_loads_as(
         "<baton><peers>" ETCD "</peers>" MAIL "<group name='web'>" POLICY
         "<node name='server03' address='10.9.0.3' priority='1'/></group></baton>",
         "server03");
@@ -190,20 +191,20 @@ TEST(a_group_of_other_nodes_is_none_of_our_business)
     ck_assert_int_eq(config->group[1].self, 0);
 }
 
-/* ---- What is wrong ---- */
+/* ---- Invalid configurations ---- */
 
 static const struct {
     const char *xml;
     int line;
-    const char *says;
+    const char *message;
 } bad[] = {
     {PEERS(""), 2, "<peers> needs a <etcd>: add it"},
     {WITH("<health port='7443'/>\n"), 2, "<health>: <api> uses port 7443 already"},
     {WITH("<health address='server01'/>\n"), 3, "an IPv4 or IPv6 address of this host"},
     {PEERS("<etcd/>\n"), 2, "<etcd> needs a <endpoint>: add it"},
-    {WITH("<etcd>" ENDPOINT "</etcd>"), 3, "<etcd> is there twice"},
+    {WITH("<etcd>" ENDPOINT "</etcd>"), 3, "<etcd> appears twice"},
     {"<baton>\n<peers>" ETCD "</peers>\n<peers>" ETCD "</peers>\n" MAIL "</baton>\n", 4,
-     "<peers> is there twice in <baton>"},
+     "<peers> appears twice in <baton>"},
     /* Endpoints. */
     {PEERS("<etcd><endpoint url='10.9.0.11:2379'/></etcd>\n"), 2,
      "url=\"10.9.0.11:2379\" must be https://HOST:PORT"},
@@ -211,17 +212,17 @@ static const struct {
     {PEERS("<etcd><endpoint url='https://u:p@10.9.0.11:2379'/></etcd>\n"), 2, "must be https://"},
     {PEERS("<etcd><endpoint url='https://10.9.0.11:2379/v3'/></etcd>\n"), 2, "must be https://"},
     {PEERS("<etcd><endpoint url='ftp://10.9.0.11:2379'/></etcd>\n"), 2, "must be https://"},
-    {PEERS("<etcd>" ENDPOINT ENDPOINT "</etcd>\n"), 2, "is there twice: keep one"},
+    {PEERS("<etcd>" ENDPOINT ENDPOINT "</etcd>\n"), 2, "is listed twice: keep one"},
     {PEERS("<etcd prefix='baton'>" ENDPOINT "</etcd>\n"), 2, "must be a path like /baton"},
     {PEERS("<etcd prefix='/baton/'>" ENDPOINT "</etcd>\n"), 2, "must be a path like /baton"},
-    /* Who could listen, or pretend. */
+    /* Encryption and authentication. */
     {PEERS("<etcd><endpoint url='http://10.9.0.11:2379'/></etcd>\n"), 2,
-     "anybody can read and change who owns the group: use https, or set allow-plain=\"yes\""},
+     "can read and change which node owns a group: use https, or set allow-plain=\"yes\""},
     {PEERS("<etcd><endpoint url='http://127.0.0.1.evil.org:2379'/></etcd>\n"), 2, "use https"},
     {"<baton>\n<secret name='pw' file='p.lua'/>\n<peers>\n"
      "<etcd user='baton' password='pw' allow-plain='yes'>"
      "<endpoint url='http://127.0.0.1:2379'/></etcd></peers>\n" MAIL "</baton>\n",
-     4, "the password would go to http://127.0.0.1:2379 for all to read: use https"},
+     4, "the password would be sent to http://127.0.0.1:2379 unencrypted: use https"},
     {PEERS("<etcd user='baton' password='pw'>" ENDPOINT "</etcd>\n"), 2,
      "there is no <secret name=\"pw\">"},
     {PEERS("<etcd user='baton'>" ENDPOINT "</etcd>\n"), 2,
@@ -234,7 +235,7 @@ static const struct {
     {WITH("<failsafe/>"), 3, "<failsafe> needs the attribute \"certificate\": add it"},
     {WITH("<failsafe ca='p.lua' certificate='p.lua' key='p.lua'/>"), 3,
      "can be read by others than its owner (mode 0644): chmod 600 /"},
-    /* Times that don't fit. */
+    /* Inconsistent lease times. */
     {WITH("<lease ttl='10s' stop='4s'/>"), 3,
      "<lease>: 2 × 2 s renew + 4 s stop + 1.5 s guardian + 1 s margin = 10.5 s, more than the ttl "
      "of 10 s: make the ttl longer or the others shorter"},
@@ -245,32 +246,32 @@ static const struct {
      "60 s watchdog + 1 s margin = 68 s"},
     /* The guardian. */
     {WITH("<guardian watchdog='/dev/watchdog'/>"), 3,
-     "after how long does /dev/watchdog reset the machine? Add watchdog-timeout"},
+     "the timeout of the watchdog /dev/watchdog is missing: add watchdog-timeout"},
     {WITH("<guardian watchdog-timeout='2s'/>"), 3, "but no watchdog: name its device"},
     {WITH("<guardian watchdog='/dev/watchdog' watchdog-timeout='1500ms'/>"), 3,
-     "a watchdog counts whole seconds"},
+     "watchdog-timeout must be a whole number of seconds"},
     {WITH("<guardian enabled='no' watchdog='/dev/watchdog' watchdog-timeout='2s'/>"), 3,
-     "only the guardian feeds the watchdog"},
+     "only baton-guardian feeds the hardware watchdog"},
     {IN_GROUP("<guardian/>\n"), 5, "<guardian>"},
     /* The nodes. */
     {"<baton>\n<peers>" ETCD "</peers>\n<group name='mail'>\n" POLICY NODES "</group></baton>\n", 7,
-     "node> \"server01\": with <peers> only its own Baton acts there: remove <ssh/>"},
+     "node> \"server01\": with <peers>, each node's own batond runs its commands: remove <ssh/>"},
 };
 
-TEST_EACH(what_is_wrong_is_said_with_its_line, COUNT(bad))
+TEST_EACH(errors_are_reported_with_their_line, COUNT(bad))
 {
-    refused(bad[_i].xml, bad[_i].line, bad[_i].says);
+    expect_refused(bad[_i].xml, bad[_i].line, bad[_i].message);
 }
 
 TEST(keys_that_others_can_read_are_refused)
 {
-    put("cert.pem", "x", 1, 0644);
-    put("open.key", "x", 1, 0640);
-    refused(
+    write_file("cert.pem", "x", 1, 0644);
+    write_file("open.key", "x", 1, 0640);
+    expect_refused(
         PEERS("<etcd certificate='cert.pem' key='open.key'>" ENDPOINT "</etcd>\n"), 2,
         "open.key can be read by others than its owner (mode 0640): chmod 600 /");
-    put("closed.key", "x", 1, 0600);
-    loads(PEERS("<etcd certificate='cert.pem' key='closed.key'>" ENDPOINT "</etcd>\n"));
+    write_file("closed.key", "x", 1, 0600);
+    expect_loads(PEERS("<etcd certificate='cert.pem' key='closed.key'>" ENDPOINT "</etcd>\n"));
 }
 
 /* ---- <controllers> ---- */
@@ -286,7 +287,7 @@ TEST(controllers_share_groups_whose_nodes_they_reach_themselves)
 {
     const struct config_pool *pool;
 
-    loads_as(CONTROLLERS("self='monitor1'", ETCD), NULL);
+    assert_loads_as(CONTROLLERS("self='monitor1'", ETCD), NULL);
     pool = config->pool;
     ck_assert_str_eq(pool->self, "monitor1");
     ck_assert_str_eq(pool->etcd.endpoint[0], "https://10.9.0.11:2379");
@@ -294,14 +295,14 @@ TEST(controllers_share_groups_whose_nodes_they_reach_themselves)
     ck_assert_int_eq(pool->renew_ms, 2000);
     ck_assert_ptr_eq(config_etcd(config), &pool->etcd);
     ck_assert_int_eq(config->group[0].node[0].transport, CONFIG_SSH);
-    ck_assert(config_is_ours(config, &config->group[0]));
-    loads_as(CONTROLLERS("self='monitor1' ttl='4s' renew='500ms'", ETCD), "monitor2");
+    ck_assert(config_is_group_managed(config, &config->group[0]));
+    assert_loads_as(CONTROLLERS("self='monitor1' ttl='4s' renew='500ms'", ETCD), "monitor2");
     ck_assert_str_eq(config->pool->self, "monitor2");
     ck_assert_int_eq(config->pool->ttl_ms, 4000);
 }
 
 static const struct {
-    const char *text, *says;
+    const char *text, *message;
 } bad_pool[] = {
     {CONTROLLERS("ttl='4s'", ETCD), "with renew=\"2s\" it must be at least 6s, not 4s"},
     {CONTROLLERS("ttl='10500ms'", ETCD), "the ttl must be a whole number of seconds"},
@@ -316,15 +317,15 @@ static const struct {
      "remove one of the two"},
 };
 
-TEST(a_controller_has_a_name_that_can_be_one)
+TEST(invalid_controller_name_is_refused)
 {
-    ck_assert_int_ne(load_as(CONTROLLERS("", ETCD), "a b"), BATON_OK);
+    ck_assert_int_ne(load_config_as(CONTROLLERS("", ETCD), "a b"), BATON_OK);
     ck_assert_msg(
         strstr(error.text, "\"a b\" can't be this controller's name") != NULL, "%s", error.text);
 }
 
-TEST_EACH(what_is_wrong_with_controllers_is_said, COUNT(bad_pool))
+TEST_EACH(errors_in_controllers_are_reported, COUNT(bad_pool))
 {
-    ck_assert_int_ne(load_as(bad_pool[_i].text, NULL), BATON_OK);
-    ck_assert_msg(strstr(error.text, bad_pool[_i].says) != NULL, "%s", error.text);
+    ck_assert_int_ne(load_config_as(bad_pool[_i].text, NULL), BATON_OK);
+    ck_assert_msg(strstr(error.text, bad_pool[_i].message) != NULL, "%s", error.text);
 }

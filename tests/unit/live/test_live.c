@@ -10,39 +10,39 @@
 static struct fixture f;
 static struct answer a;
 
-static void up(void)
+static void set_up(void)
 {
-    fixture_up(&f);
+    fixture_set_up(&f);
 }
 
-static void down(void)
+static void tear_down(void)
 {
     answer_fini(&a);
-    fixture_down(&f);
+    fixture_tear_down(&f);
 }
 
-static struct world_request sleep_for(int64_t ms)
+static struct world_request make_sleep_request(int64_t ms)
 {
     return (struct world_request){.kind = WORLD_SLEEP, .timeout_ms = ms};
 }
 
-FIXTURE(.set_up = up, .tear_down = down)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST(a_sleep_ends_ok_after_its_time)
 {
-    struct world_request request = sleep_for(30);
+    struct world_request request = make_sleep_request(30);
 
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_int_ge(a.latency_us, 30000);
     ck_assert_str_eq(a.detail, "slept");
 }
 
-TEST(a_sleep_of_no_time_ends_on_the_next_turn)
+TEST(zero_sleep_ends_in_the_next_loop_iteration)
 {
-    struct world_request request = sleep_for(0);
+    struct world_request request = make_sleep_request(0);
 
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
 
@@ -57,16 +57,16 @@ TEST(clocks_go_forward_and_random_numbers_differ)
     ck_assert_uint_ne(first, f.world->ops->random(f.world));
 }
 
-/* A script's budget of time is counted by it. */
-TEST(no_time_of_scripts_is_counted_where_no_other_group_waits)
+/* The time budget of policy scripts is measured with world_cpu_time_ns. */
+TEST(patient_world_does_not_count_script_cpu_time)
 {
-    struct live_setup setup = {.base = f.base, .config = &f.config, .patient = true};
+    struct live_setup setup = {.base = f.base, .config = &f.config, .no_cpu_limit = true};
     struct baton_error error;
     struct world *patient;
 
     ck_assert_int_eq(live_new(&setup, &patient, &error), BATON_OK);
-    ck_assert_int_gt(world_meter_ns(f.world), 0);
-    ck_assert_int_eq(world_meter_ns(patient), 0);
+    ck_assert_int_gt(world_cpu_time_ns(f.world), 0);
+    ck_assert_int_eq(world_cpu_time_ns(patient), 0);
     live_free(patient);
 }
 
@@ -77,7 +77,7 @@ static void watch_process(const char *name, int64_t timeout_ms)
 
     snprintf(path, sizeof path, "%s/%s", f.dir, name);
     request.u.process.pid_file = path;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
 }
 
 TEST_EACH(no_request_for_another_peer_is_carried_out, 3)
@@ -100,19 +100,19 @@ TEST_EACH(no_request_for_another_peer_is_carried_out, 3)
     f.config.n_groups = 1;
     requests[_i].group = "db";
     requests[_i].timeout_ms = 10000;
-    fixture_ask(&f, &requests[_i], &a);
+    fixture_run_request(&f, &requests[_i], &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, WORLD_OTHER_PEER ", and server02 is another node");
-    ck_assert(!fixture_has(&f, "ran-here"));
+    ck_assert(!fixture_has_file(&f, "ran-here"));
 }
 
-TEST(the_end_of_a_process_is_told)
+TEST(exit_of_a_watched_process_is_reported)
 {
     char text[32];
     pid_t child;
 
     snprintf(text, sizeof text, "%d\n", (int)getpid());
-    fixture_file(&f, "ours", 0600, text);
+    fixture_write_file(&f, "ours", 0600, text);
     watch_process("ours", 20);
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
     child = fork();
@@ -121,7 +121,7 @@ TEST(the_end_of_a_process_is_told)
         _exit(0);
     }
     snprintf(text, sizeof text, "   %d", (int)child);
-    fixture_file(&f, "child", 0600, text);
+    fixture_write_file(&f, "child", 0600, text);
     watch_process("child", 20000);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
     ck_assert_str_eq(a.detail, "the process has ended");
@@ -131,15 +131,15 @@ TEST(the_end_of_a_process_is_told)
     ck_assert_ptr_nonnull(strstr(a.detail, "there is no process"));
 }
 
-TEST(a_process_without_its_file_is_unknown)
+TEST(missing_or_empty_pid_file_is_unknown)
 {
     watch_process("none", 1000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "/none: No such file or directory"));
-    fixture_file(&f, "empty", 0600, "");
+    fixture_write_file(&f, "empty", 0600, "");
     watch_process("empty", 1000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_ptr_nonnull(strstr(a.detail, "/empty has no number"));
+    ck_assert_ptr_nonnull(strstr(a.detail, "/empty contains no valid PID"));
 }
 
 TEST(a_program_for_an_unknown_node_is_unknown_and_answered_later)
@@ -149,53 +149,53 @@ TEST(a_program_for_an_unknown_node_is_unknown_and_answered_later)
 
     request.u.exec.node = "server99";
     request.u.exec.argv = argv;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, -1);
     ck_assert_str_eq(a.detail, "the configuration has no node server99 in this group");
 }
 
-/* The process stands still until long after the deadline. */
-static void stand_still(bool acts)
+/* Starts a request and then stalls this process until long after the deadline. */
+static void run_request_and_stall(bool acts)
 {
     static const char *const argv[] = {"true", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 100, .acts = acts};
 
     request.u.exec.argv = argv;
     a.count = 0;
-    world_start(f.world, &request, answer_keep, &a);
+    world_start_io_request(f.world, &request, answer_store, &a);
     usleep(700000);
     fixture_wait(&f, &a);
 }
 
-TEST(what_was_seen_before_the_process_stood_still_is_unknown_what_was_done_is_done)
+TEST(stall_invalidates_an_observation_but_not_an_action)
 {
-    stand_still(false);
+    run_request_and_stall(false);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "this process was stalled since then"));
-    stand_still(true);
+    run_request_and_stall(true);
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
 
 TEST(a_cancelled_request_is_never_answered)
 {
-    struct world_request request = sleep_for(0);
-    uint64_t id = world_start(f.world, &request, answer_keep, &a);
+    struct world_request request = make_sleep_request(0);
+    uint64_t id = world_start_io_request(f.world, &request, answer_store, &a);
 
-    world_cancel(f.world, id);
-    world_cancel(f.world, id);
-    world_cancel(f.world, 12345);
-    fixture_turn(&f);
+    world_cancel_io_request(f.world, id);
+    world_cancel_io_request(f.world, id);
+    world_cancel_io_request(f.world, 12345);
+    fixture_poll_loop(&f);
     ck_assert_int_eq(a.count, 0);
 }
 
-TEST(an_answer_that_waits_for_its_turn_can_be_cancelled)
+TEST(deferred_answer_can_be_cancelled)
 {
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 1000};
-    uint64_t id = world_start(f.world, &request, answer_keep, &a);
+    uint64_t id = world_start_io_request(f.world, &request, answer_store, &a);
 
-    world_cancel(f.world, id);
-    fixture_turn(&f);
+    world_cancel_io_request(f.world, id);
+    fixture_poll_loop(&f);
     ck_assert_int_eq(a.count, 0);
 }
 
@@ -211,18 +211,18 @@ static void cancel_both(void *arg, uint64_t request, const struct world_result *
     (void)request;
     (void)result;
     pair->calls++;
-    world_cancel(f.world, pair->id[0]);
-    world_cancel(f.world, pair->id[1]);
+    world_cancel_io_request(f.world, pair->id[0]);
+    world_cancel_io_request(f.world, pair->id[1]);
 }
 
-TEST(cancelling_oneself_and_another_from_within_done_is_fine)
+TEST(callback_may_cancel_its_own_and_other_requests)
 {
-    struct world_request request = sleep_for(0);
+    struct world_request request = make_sleep_request(0);
     struct pair pair = {{0, 0}, 0};
 
-    pair.id[0] = world_start(f.world, &request, cancel_both, &pair);
-    pair.id[1] = world_start(f.world, &request, cancel_both, &pair);
-    fixture_turn(&f);
+    pair.id[0] = world_start_io_request(f.world, &request, cancel_both, &pair);
+    pair.id[1] = world_start_io_request(f.world, &request, cancel_both, &pair);
+    fixture_poll_loop(&f);
     ck_assert_int_eq(pair.calls, 1);
 }
 
@@ -235,22 +235,22 @@ static int left;
 
 static void start_another(void *arg, uint64_t request, const struct world_result *result)
 {
-    struct world_request next = sleep_for(0);
+    struct world_request next = make_sleep_request(0);
 
     (void)request;
     ck_assert_int_eq(result->outcome, WORLD_OK);
     if (--left > 0) {
-        world_start(f.world, &next, start_another, arg);
+        world_start_io_request(f.world, &next, start_another, arg);
     }
 }
 
-TEST(requests_started_from_within_done_go_on)
+TEST(callback_may_start_new_requests)
 {
-    struct world_request request = sleep_for(0);
+    struct world_request request = make_sleep_request(0);
 
     left = 1000;
-    world_start(f.world, &request, start_another, NULL);
-    fixture_until(&f, is_zero, &left);
+    world_start_io_request(f.world, &request, start_another, NULL);
+    fixture_run_until(&f, is_zero, &left);
 }
 
 static void count_down(void *arg, uint64_t request, const struct world_result *result)
@@ -265,12 +265,12 @@ TEST(thousands_of_requests_at_once_are_all_answered_once)
     int waiting = 20000, i;
 
     for (i = 0; i < 20000; i++) {
-        struct world_request request = sleep_for(i % 20);
+        struct world_request request = make_sleep_request(i % 20);
 
-        world_start(f.world, &request, count_down, &waiting);
+        world_start_io_request(f.world, &request, count_down, &waiting);
     }
-    fixture_until(&f, is_zero, &waiting);
-    fixture_turn(&f);
+    fixture_run_until(&f, is_zero, &waiting);
+    fixture_poll_loop(&f);
     ck_assert_int_eq(waiting, 0);
 }
 
@@ -289,18 +289,18 @@ TEST(more_requests_than_the_bound_are_answered_unknown)
 
     unknowns = 0;
     for (i = 0; i < 70000; i++) {
-        struct world_request request = sleep_for(500);
+        struct world_request request = make_sleep_request(500);
 
-        world_start(f.world, &request, count_outcomes, &waiting);
+        world_start_io_request(f.world, &request, count_outcomes, &waiting);
     }
-    fixture_until(&f, is_zero, &waiting);
+    fixture_run_until(&f, is_zero, &waiting);
     ck_assert_int_eq(unknowns, 70000 - 65536);
 }
 
 static int64_t last_seq;
 static int acks;
 
-static void recorded(void *arg, int64_t seq, const struct baton_error *failed)
+static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed)
 {
     (void)arg;
     ck_assert_ptr_null(failed);
@@ -316,20 +316,20 @@ TEST(without_a_journal_records_are_acknowledged_in_order_and_later)
 
     last_seq = acks = 0;
     for (i = 0; i < 5; i++) {
-        f.world->ops->record(f.world, "mail", NULL, records, 2, recorded, NULL);
+        f.world->ops->record(f.world, "mail", NULL, records, 2, on_recorded, NULL);
         records[0].seq += 2;
         records[1].seq += 2;
     }
     ck_assert_int_eq(acks, 0);
-    fixture_turn(&f);
+    fixture_poll_loop(&f);
     ck_assert_int_eq(acks, 5);
     ck_assert_int_eq(last_seq, 10);
     f.world->ops->observe(f.world, "mail", "server01", "smtp", GROUP_OK, 1, "fine");
-    f.world->ops->record(f.world, "mail", NULL, records, 2, recorded, NULL);
-    /* The record that waits is let go by live_free. */
+    f.world->ops->record(f.world, "mail", NULL, records, 2, on_recorded, NULL);
+    /* live_free releases the pending record. */
 }
 
-TEST(another_configuration_counts_from_now_on)
+TEST(new_configuration_takes_effect_at_once)
 {
     struct config_node *node;
     struct config_group group = {.name = (char[]){"mail"}, .n_nodes = 1};
@@ -347,27 +347,27 @@ TEST(another_configuration_counts_from_now_on)
     request.u.exec.argv = argv;
     request.u.exec.output_max = 100;
     live_set_config(f.world, &other);
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_str_eq(a.out, "here\n");
     live_set_config(f.world, &f.config);
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
 
-TEST(a_world_that_is_freed_stops_what_runs)
+TEST(freeing_the_world_stops_running_requests)
 {
     const char *argv[] = {"sleep", "600", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 600000};
-    struct world_request nap = sleep_for(60000);
+    struct world_request nap = make_sleep_request(60000);
     int i;
 
     request.u.exec.argv = argv;
     for (i = 0; i < 20; i++) {
-        world_start(f.world, &request, answer_keep, &a);
-        world_start(f.world, &nap, answer_keep, &a);
+        world_start_io_request(f.world, &request, answer_store, &a);
+        world_start_io_request(f.world, &nap, answer_store, &a);
     }
     live_free(f.world);
     f.world = NULL;
-    ck_assert_int_eq(a.count, 0); /* fixture_down sees that no child is left */
+    ck_assert_int_eq(a.count, 0); /* fixture_tear_down checks for leftover children */
 }

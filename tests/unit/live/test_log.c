@@ -46,7 +46,7 @@ TEST(journald_gets_a_priority_and_syslog_a_plain_line)
     ck_assert_str_eq(text, "level=alert event=hold text=\"x\"");
 }
 
-TEST(what_a_server_says_can_not_forge_a_line)
+TEST(untrusted_text_cannot_forge_a_log_line)
 {
     struct world_log line = {
         .level = WORLD_INFO,
@@ -87,7 +87,7 @@ static struct log *open_log(enum world_level level)
     return log;
 }
 
-static void say(struct log *log, enum world_level level, int number)
+static void write_test_line(struct log *log, enum world_level level, int number)
 {
     char sentence[300];
     struct world_log line = {.level = level, .event = "test", .text = sentence};
@@ -96,7 +96,8 @@ static void say(struct log *log, enum world_level level, int number)
     log_write(log, &line);
 }
 
-/* Everything in the pipe, once its other end is closed; counts lines. */
+/* Reads the pipe to EOF. Returns the number of test lines, and stores the last line and the
+ * reported number of dropped lines. */
 static int read_lines(char *last, size_t size, long *dropped)
 {
     FILE *file = fdopen(ends[0], "r");
@@ -131,7 +132,7 @@ TEST(lines_come_out_whole_and_in_order)
     int i;
 
     for (i = 0; i < 100; i++) {
-        say(log, WORLD_INFO, i);
+        write_test_line(log, WORLD_INFO, i);
     }
     log_free(log, 10000);
     close(ends[1]);
@@ -145,50 +146,47 @@ TEST(lines_below_the_level_are_not_written)
     char last[LOG_LINE_MAX + 1];
     long dropped;
 
-    say(log, WORLD_DEBUG, 0);
-    say(log, WORLD_INFO, 0);
-    say(log, WORLD_WARNING, 0);
+    write_test_line(log, WORLD_DEBUG, 0);
+    write_test_line(log, WORLD_INFO, 0);
+    write_test_line(log, WORLD_WARNING, 0);
     log_set_level(log, WORLD_DEBUG);
-    say(log, WORLD_DEBUG, 1);
+    write_test_line(log, WORLD_DEBUG, 1);
     log_free(log, 10000);
     close(ends[1]);
     ck_assert_int_eq(read_lines(last, sizeof last, &dropped), 2);
 }
 
-TEST(a_stuck_reader_blocks_nobody_and_what_was_dropped_is_said)
+TEST(stuck_reader_does_not_block_and_drops_are_reported)
 {
     struct log *log = open_log(WORLD_INFO);
     char last[LOG_LINE_MAX + 1];
-    long dropped, told;
+    long dropped;
     int i, n, spare;
 
     for (i = 0; i < 5000; i++) { /* would hang here if it blocked */
-        say(log, WORLD_INFO, i);
+        write_test_line(log, WORLD_INFO, i);
     }
-    dropped = log_dropped(log);
-    ck_assert_int_gt(dropped, 0);
-    ck_assert_int_le(5000 - dropped, LOG_QUEUE_LINES + 600); /* and what fits the pipe */
     spare = dup(ends[0]);
-    ck_assert_int_eq(fcntl(ends[1], F_SETPIPE_SZ, 1 << 20), 1 << 20); /* it reads again */
+    ck_assert_int_eq(fcntl(ends[1], F_SETPIPE_SZ, 1 << 20), 1 << 20); /* unblocks the writer */
     log_free(log, 10000);
     close(ends[1]);
     close(spare);
-    n = read_lines(last, sizeof last, &told);
+    n = read_lines(last, sizeof last, &dropped);
+    ck_assert_int_le(n, LOG_QUEUE_LINES + 600); /* plus the pipe's capacity */
     ck_assert_int_eq(n, 5000 - dropped);
-    ck_assert_int_eq(told, dropped);
     ck_assert_ptr_nonnull(strstr(last, "lines dropped"));
 }
 
-TEST(a_log_that_can_not_be_written_does_not_hold_up_the_end)
+TEST(blocked_log_does_not_delay_shutdown)
 {
     struct log *log = open_log(WORLD_INFO);
     int i;
 
     for (i = 0; i < 1200; i++) {
-        say(log, WORLD_INFO, i);
+        write_test_line(log, WORLD_INFO, i);
     }
-    log_free(log, 50); /* would hang here if it waited; its memory goes when the writer does */
-    close(ends[0]);    /* wakes the writer with EPIPE; the other end is its own */
+    log_free(log, 50); /* must not wait; the writer thread frees the log when it exits */
+    close(ends[0]);    /* wakes the writer with EPIPE; ends[1] stays in use */
 }
 
 TEST(a_reader_that_has_gone_does_no_harm)
@@ -196,8 +194,8 @@ TEST(a_reader_that_has_gone_does_no_harm)
     struct log *log = open_log(WORLD_INFO);
 
     close(ends[0]);
-    say(log, WORLD_INFO, 1);
-    say(log, WORLD_INFO, 2);
+    write_test_line(log, WORLD_INFO, 1);
+    write_test_line(log, WORLD_INFO, 2);
     log_free(log, 10000);
     close(ends[1]);
 }

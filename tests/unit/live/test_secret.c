@@ -1,4 +1,4 @@
-/* Password files as the editors of Windows write them. */
+/* Tests reading password files in the encodings that Windows editors use. */
 #include "live/secret.h"
 #include "unit.h"
 
@@ -17,7 +17,7 @@ static const struct {
     {BYTES("\xfe\xff\0p\0\xe4\0"), "pä"},
     {BYTES("\xef\xbb\xbf\r\n"), ""},
     {BYTES("\xff\xfe"), ""},
-    {BYTES("\xff\xfe\x3d\xd8"), NULL}, /* half a character */
+    {BYTES("\xff\xfe\x3d\xd8"), NULL}, /* unpaired surrogate */
     {BYTES(""), ""},
 };
 

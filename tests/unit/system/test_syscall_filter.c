@@ -1,4 +1,4 @@
-/* What a process that is not root can't do once its system calls are filtered, and what it can. */
+/* Tests that the seccomp filter denies new namespaces but allows programs and threads. */
 #include "system/syscall_filter.h"
 #include "unit.h"
 
@@ -14,7 +14,7 @@
 
 #define NOBODY 65534
 
-static void load(void)
+static void load_filter(void)
 {
     char why[256];
 
@@ -31,7 +31,7 @@ TEST_EACH(no_namespace_can_be_made, COUNT(namespaces))
 {
     long pid;
 
-    load();
+    load_filter();
     ck_assert_int_eq(unshare(namespaces[_i]), -1);
     ck_assert_int_eq(errno, EPERM);
     pid = syscall(SYS_clone, CLONE_NEWUSER | namespaces[_i] | SIGCHLD, 0, 0, 0, 0);
@@ -44,7 +44,7 @@ TEST_EACH(no_namespace_can_be_made, COUNT(namespaces))
     ck_assert_int_eq(errno, ENOSYS);
 }
 
-static void *run(void *arg)
+static void *run_thread(void *arg)
 {
     return arg;
 }
@@ -57,11 +57,11 @@ TEST(programs_and_threads_start)
     void *back = NULL;
     pid_t pid;
 
-    load();
+    load_filter();
     ck_assert_int_eq(posix_spawnp(&pid, name, NULL, NULL, argv, NULL), 0);
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(status, 0);
-    ck_assert_int_eq(pthread_create(&thread, NULL, run, name), 0);
+    ck_assert_int_eq(pthread_create(&thread, NULL, run_thread, name), 0);
     ck_assert_int_eq(pthread_join(thread, &back), 0);
     ck_assert_ptr_eq(back, name);
 }

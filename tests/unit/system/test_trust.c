@@ -1,4 +1,4 @@
-/* Whose files count, and credentials of the service manager. */
+/* Tests the checks of file ownership and permissions, and the lookup of systemd credentials. */
 #include "fixtures/temporary.h"
 #include "system/trust.h"
 #include "unit.h"
@@ -14,7 +14,7 @@
 
 static char top[64], why[1000];
 
-static const char *in(const char *name)
+static const char *format_path(const char *name)
 {
     static char path[200];
 
@@ -28,14 +28,14 @@ static void make_tree(void)
 
     snprintf(top, sizeof top, "%s/baton-trust-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(top));
-    ck_assert_int_eq(mkdir(in("a"), 0755), 0);
-    ck_assert_int_eq(mkdir(in("a/b"), 0755), 0);
+    ck_assert_int_eq(mkdir(format_path("a"), 0755), 0);
+    ck_assert_int_eq(mkdir(format_path("a/b"), 0755), 0);
     for (int i = 0; i < 2; i++) {
-        FILE *out = fopen(in(file[i]), "w");
+        FILE *out = fopen(format_path(file[i]), "w");
 
         ck_assert_ptr_nonnull(out);
         fclose(out);
-        ck_assert_int_eq(chmod(in(file[i]), 0600), 0);
+        ck_assert_int_eq(chmod(format_path(file[i]), 0600), 0);
     }
 }
 
@@ -44,32 +44,35 @@ static void remove_tree(void)
     static const char *const name[] = {"a/b/file", "a/b/link", "a/b", "a/other", "a", "link", ""};
 
     for (size_t i = 0; i < sizeof name / sizeof name[0]; i++) {
-        if (unlink(in(name[i])) != 0) {
-            rmdir(in(name[i]));
+        if (unlink(format_path(name[i])) != 0) {
+            rmdir(format_path(name[i]));
         }
     }
 }
 
-static void trusted(const char *path)
+static void assert_trusted(const char *path)
 {
-    ck_assert_msg(trust_path(in(path), TRUST_SECRET, why, sizeof why), "%s", why);
+    ck_assert_msg(
+        trust_check_file_and_parent_dirs(format_path(path), TRUST_SECRET, why, sizeof why), "%s",
+        why);
 }
 
-/* The sentence begins with what is wrong, and ends with what to type. */
-static void refused(const char *path, const char *name, const char *mode, const char *command)
+/* Asserts that the error begins with the offending path and ends with the command that fixes it. */
+static void assert_refused(
+    const char *path, const char *name, const char *mode, const char *command)
 {
     char end[300];
 
-    ck_assert(!trust_path(in(path), TRUST_SECRET, why, sizeof why));
-    snprintf(end, sizeof end, "%s %s", command, in(name));
-    ck_assert_msg(strncmp(why, in(name), strlen(in(name))) == 0, "%s", why);
+    ck_assert(!trust_check_file_and_parent_dirs(format_path(path), TRUST_SECRET, why, sizeof why));
+    snprintf(end, sizeof end, "%s %s", command, format_path(name));
+    ck_assert_msg(strncmp(why, format_path(name), strlen(format_path(name))) == 0, "%s", why);
     ck_assert_msg(strstr(why, mode) != NULL, "no %s in: %s", mode, why);
     ck_assert_msg(strcmp(why + strlen(why) - strlen(end), end) == 0, "%s", why);
 }
 
 FIXTURE(.set_up = make_tree, .tear_down = remove_tree)
 
-TEST(a_file_is_as_safe_as_every_folder_on_the_way)
+TEST(file_is_trusted_only_if_all_parent_directories_are)
 {
     static const struct {
         const char *name, *mode, *command;
@@ -83,69 +86,73 @@ TEST(a_file_is_as_safe_as_every_folder_on_the_way)
         {"a", "0757", "chmod o-w", 0757, 0755},
     };
 
-    trusted("a/b/file");
+    assert_trusted("a/b/file");
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
-        ck_assert_int_eq(chmod(in(bad[i].name), bad[i].bits), 0);
-        refused("a/b/file", bad[i].name, bad[i].mode, bad[i].command);
-        ck_assert_int_eq(chmod(in(bad[i].name), bad[i].good), 0);
+        ck_assert_int_eq(chmod(format_path(bad[i].name), bad[i].bits), 0);
+        assert_refused("a/b/file", bad[i].name, bad[i].mode, bad[i].command);
+        ck_assert_int_eq(chmod(format_path(bad[i].name), bad[i].good), 0);
     }
-    trusted("a/../a/./b//file");
-    ck_assert_int_eq(chmod(in("a"), 01777), 0); /* as /tmp is */
-    trusted("a/b/file");
-    ck_assert(!trust_path(in("a/none"), TRUST_FILE, why, sizeof why));
-    ck_assert(!trust_path(in("a/b"), TRUST_FILE, why, sizeof why));
-    ck_assert(!trust_path(in("a/b/file"), TRUST_FOLDER, why, sizeof why));
+    assert_trusted("a/../a/./b//file");
+    ck_assert_int_eq(chmod(format_path("a"), 01777), 0); /* sticky, like /tmp */
+    assert_trusted("a/b/file");
+    ck_assert(
+        !trust_check_file_and_parent_dirs(format_path("a/none"), TRUST_FILE, why, sizeof why));
+    ck_assert(!trust_check_file_and_parent_dirs(format_path("a/b"), TRUST_FILE, why, sizeof why));
+    ck_assert(!trust_check_file_and_parent_dirs(
+        format_path("a/b/file"), TRUST_DIRECTORY, why, sizeof why));
 }
 
-TEST(a_link_is_as_safe_as_where_it_stands_and_where_it_leads)
+TEST(symlink_is_trusted_only_if_its_directory_and_target_are)
 {
     char target[200];
 
-    snprintf(target, sizeof target, "%s", in("a/b/file"));
-    ck_assert_int_eq(symlink(target, in("link")), 0);
-    ck_assert_int_eq(symlink("../other", in("a/b/link")), 0);
-    trusted("link");
-    trusted("a/b/link");
-    ck_assert_int_eq(chmod(in("a/b"), 0777), 0);
-    refused("link", "a/b", "0777", "chmod go-w");
-    refused("a/b/link", "a/b", "0777", "chmod go-w"); /* whoever may write there turns the link */
-    ck_assert_int_eq(chmod(in("a/b"), 0755), 0);
-    ck_assert_int_eq(chmod(in("a/other"), 0666), 0);
-    refused("a/b/link", "a/other", "0666", "chmod go-w");
-    ck_assert_int_eq(unlink(in("link")), 0);
-    ck_assert_int_eq(symlink("link", in("link")), 0);
-    ck_assert(!trust_path(in("link"), TRUST_FILE, why, sizeof why));
+    snprintf(target, sizeof target, "%s", format_path("a/b/file"));
+    ck_assert_int_eq(symlink(target, format_path("link")), 0);
+    ck_assert_int_eq(symlink("../other", format_path("a/b/link")), 0);
+    assert_trusted("link");
+    assert_trusted("a/b/link");
+    ck_assert_int_eq(chmod(format_path("a/b"), 0777), 0);
+    assert_refused("link", "a/b", "0777", "chmod go-w");
+    /* a writable directory lets anybody replace the link */
+    assert_refused("a/b/link", "a/b", "0777", "chmod go-w");
+    ck_assert_int_eq(chmod(format_path("a/b"), 0755), 0);
+    ck_assert_int_eq(chmod(format_path("a/other"), 0666), 0);
+    assert_refused("a/b/link", "a/other", "0666", "chmod go-w");
+    ck_assert_int_eq(unlink(format_path("link")), 0);
+    ck_assert_int_eq(symlink("link", format_path("link")), 0);
+    ck_assert(!trust_check_file_and_parent_dirs(format_path("link"), TRUST_FILE, why, sizeof why));
     ck_assert_ptr_nonnull(strstr(why, "symbolic links"));
 }
 
-TEST(what_belongs_to_a_stranger_is_refused)
+TEST(path_owned_by_another_user_is_refused)
 {
     static const char *const name[] = {"a/b/file", "a/b", "a"};
 
     if (geteuid() != 0) {
-        return; /* only root can give files away */
+        return; /* chown requires root */
     }
     for (int i = 0; i < 3; i++) {
-        ck_assert_int_eq(chown(in(name[i]), STRANGER, 0), 0);
-        refused("a/b/file", name[i], "user 54321", "chown -h root");
-        ck_assert_int_eq(chown(in(name[i]), 0, 0), 0);
+        ck_assert_int_eq(chown(format_path(name[i]), STRANGER, 0), 0);
+        assert_refused("a/b/file", name[i], "user 54321", "chown -h root");
+        ck_assert_int_eq(chown(format_path(name[i]), 0, 0), 0);
     }
-    ck_assert_int_eq(symlink("a/b/file", in("link")), 0);
-    ck_assert_int_eq(lchown(in("link"), STRANGER, 0), 0);
-    refused("link", "link", "user 54321", "chown -h root");
+    ck_assert_int_eq(symlink("a/b/file", format_path("link")), 0);
+    ck_assert_int_eq(lchown(format_path("link"), STRANGER, 0), 0);
+    assert_refused("link", "link", "user 54321", "chown -h root");
 }
 
 FIXTURE()
 
-TEST(root_and_we_are_trusted)
+TEST(root_and_the_current_user_are_trusted)
 {
     const struct passwd *baton = getpwnam("baton"); /* cppcheck-suppress getpwnamCalled */
 
-    ck_assert(trust_owner(0));
-    ck_assert(trust_owner(geteuid()));
-    ck_assert(!trust_owner(54321));
+    ck_assert(trust_is_trusted_uid(0));
+    ck_assert(trust_is_trusted_uid(geteuid()));
+    ck_assert(!trust_is_trusted_uid(54321));
     if (baton != NULL) {
-        ck_assert_int_eq(trust_owner(baton->pw_uid), geteuid() == 0 || geteuid() == baton->pw_uid);
+        ck_assert_int_eq(
+            trust_is_trusted_uid(baton->pw_uid), geteuid() == 0 || geteuid() == baton->pw_uid);
     }
 }
 
@@ -154,25 +161,26 @@ TEST(a_credential_is_in_the_folder_of_the_service)
     char *path;
 
     setenv("CREDENTIALS_DIRECTORY", "/run/credentials/other.service", 1);
-    path = trust_credential("credential:webhook");
+    path = trust_credential_name_to_path("credential:webhook");
     ck_assert_str_eq(path, "/run/credentials/other.service/webhook");
-    ck_assert(trust_is_credential(path));
-    ck_assert(trust_has_credentials());
+    ck_assert(trust_is_systemd_credential_path(path));
+    ck_assert(trust_has_systemd_credentials_dir());
     free(path);
     unsetenv("CREDENTIALS_DIRECTORY");
-    path = trust_credential("credential:webhook");
+    path = trust_credential_name_to_path("credential:webhook");
     ck_assert_str_eq(path, "/run/credentials/batond.service/webhook");
-    ck_assert(trust_is_credential(path));
-    ck_assert(!trust_has_credentials());
+    ck_assert(trust_is_systemd_credential_path(path));
+    ck_assert(!trust_has_systemd_credentials_dir());
     free(path);
 }
 
-TEST(other_files_are_none)
+TEST(other_paths_are_not_credentials)
 {
-    ck_assert_ptr_null(trust_credential("webhook.token"));
-    ck_assert_ptr_null(trust_credential("/etc/baton/webhook.token"));
-    ck_assert(!trust_is_credential("/etc/baton/webhook.token"));
-    ck_assert(!trust_is_credential("/run/credentials/batond.service"));
-    ck_assert(!trust_is_credential("/run/credentials/batond.service-of-mine/a"));
-    ck_assert(!trust_is_credential("/run/credentials/batond.service/../../../etc/shadow"));
+    ck_assert_ptr_null(trust_credential_name_to_path("webhook.token"));
+    ck_assert_ptr_null(trust_credential_name_to_path("/etc/baton/webhook.token"));
+    ck_assert(!trust_is_systemd_credential_path("/etc/baton/webhook.token"));
+    ck_assert(!trust_is_systemd_credential_path("/run/credentials/batond.service"));
+    ck_assert(!trust_is_systemd_credential_path("/run/credentials/batond.service-of-mine/a"));
+    ck_assert(
+        !trust_is_systemd_credential_path("/run/credentials/batond.service/../../../etc/shadow"));
 }

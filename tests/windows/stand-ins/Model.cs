@@ -17,7 +17,7 @@ public static class Model
     [ThreadStatic] static Stream connection;
     static readonly Dictionary<string, object> enumerations = new();
 
-    // Returns the function's value, or throws its error. `write` gets what it outputs meanwhile.
+    // Returns the function's value, or throws its error. `write` receives each item of its output.
     public static object Stream(Action<object> write, string name, params object[] arguments)
     {
         var chunk = new StringBuilder($"return lab.call({Environment.GetEnvironmentVariable("LAB_SESSION")},");

@@ -1,9 +1,8 @@
-/* baton, the command line: what its files share.
+/* Declarations shared by the files of the baton command-line tool.
  *
- * main.c reads the arguments and picks the command; each command is one function. Text
- * is for people; `--json` is stable and what scripts read. Exit codes: 0 done, 1 refused
- * or not true, 2 usage, 3 can't reach the daemon.
- */
+ * main.c parses the arguments and calls the function of the command. Text output is for people; the
+ * output of `--json` is stable and meant for scripts. Exit codes: 0 success, 1 refused or failed, 2
+ * usage error, 3 can't reach the daemon. */
 #ifndef BATON_CLI_BATON_H
 #define BATON_CLI_BATON_H
 
@@ -21,24 +20,25 @@ enum {
     BATON_NO = 1,
     BATON_USAGE = 2,
     BATON_UNREACHABLE = 3,
-    BATON_INTERRUPTED = 130 /* as a shell says it of SIGINT */
+    BATON_INTERRUPTED = 130 /* 128 + SIGINT, as in the shell */
 };
 
 #define SOCKET_DEFAULT "/run/baton/control.sock"
+#define CONFIG_DEFAULT "/etc/baton/baton.xml"
 
 #define ARGS_SETS_MAX  64
-#define ARGS_WORDS_MAX 4096
+#define ARGS_COUNT_MAX 4096
 
 struct args {
     char **argv;        /* the whole command line */
-    const char *socket; /* never NULL: given, of the environment, or SOCKET_DEFAULT */
+    const char *socket; /* --socket, else $BATON_SOCKET, else SOCKET_DEFAULT */
     bool json, watch, wait, force, observations, follow, all, strict, dry_run, yes, undo, clean;
     bool cancel, really, decisions, end, test_fence;
     bool verbose, help;
     const char *to, *reason, *since, *until, *journal, *format, *config, *lua, *group;
     const char *junit, *html, *out, *role, *expires;
     const char *node, *kind, *search, *probe, *at;
-    int64_t limit; /* 0: not given, as the others here */
+    int64_t limit; /* --limit; 0 if the option was not given */
     int64_t seed, faults, depth, seeds, jobs, time_s;
     const char *servers, *user, *host_keys, *password_file, *unit, *port, *address, *share, *fence;
     const char *shape, *device, *directory;
@@ -49,12 +49,12 @@ struct args {
     struct {
         const char *name, *value;
     } set[ARGS_SETS_MAX];
-    int n_words;
-    char **word;   /* what is not an option: GROUP, NODE, FILE */
-    bool of_group; /* the first word is a GROUP */
+    int n_args;
+    char **arg;     /* positional arguments, such as a group, node or file name */
+    bool has_group; /* the first positional argument is a GROUP */
 };
 
-/* ---- commands, one file each or a few alike ------------------------------------------- */
+/* ---- Commands ---- */
 
 int command_status(const struct args *args);
 int command_why(const struct args *args);
@@ -73,134 +73,164 @@ int command_fsm(const struct args *args);
 int command_policy_check(const struct args *args);
 int command_simulate(const struct args *args);
 int command_explore(const struct args *args);
-int command_new(const struct args *args);
+int command_new_group(const struct args *args);
 int command_init(const struct args *args);
 int command_migrate(const struct args *args);
 int command_rewrite(const struct args *args);
+int command_run_migrate(const struct args *args);
 int command_preflight(const struct args *args);
 int command_restrict(const struct args *args);
 int command_support(const struct args *args);
 int command_cluster(const struct args *args);
 int command_certificates(const struct args *args);
-int command_token_add(const struct args *args);
-int command_token_remove(const struct args *args);
-int command_token_list(const struct args *args);
+int command_api_token_add(const struct args *args);
+int command_api_token_remove(const struct args *args);
+int command_api_token_list(const struct args *args);
 int command_hooks(const struct args *args);
 int command_hooks_test(const struct args *args);
-int command_check(const struct args *args); /* its exit codes are those of Nagios' plugins */
+int command_check(const struct args *args); /* returns the exit code of a Nagios plugin */
 int command_metrics(const struct args *args);
 int command_alert(const struct args *args);
 
-void alerts_print(FILE *out, const json_t *group); /* monitoring.c: the last one, if any */
+void status_print_last_alert(FILE *out, const json_t *group); /* monitoring.c */
 
 int status_watch(const struct args *args);          /* watch.c */
-void status_print(FILE *out, const json_t *status); /* status.c: an answer to "status" */
-int status_headline(const struct args *args);       /* asks for it, and prints it; the exit code */
-void status_print_reasons(FILE *out, const json_t *group, const char *indent);
+void status_print(FILE *out, const json_t *status); /* prints a response to GET /v1/groups */
+/* Prints a group's one-line summary. Returns the exit code. */
+int status_fetch_and_print_summary(const struct args *args);
+
+struct libscols_line;
+/* Sets a cell of a libsmartcols table. `colour` is an escape sequence, or "". */
+void status_set_table_cell(
+    struct libscols_line *line, size_t column, const char *text, const char *colour);
+
+struct simulation;
+/* Warns on stderr of problems that a simulation hides: poor etcd placement, or a missing hook. */
+void simulate_warn_of_config_problems(struct simulation *stage);
 
 void status_print_drill(FILE *out, const json_t *group);                     /* drill.c */
 void status_print_maintenance(FILE *out, const json_t *group, bool advises); /* maintenance.c */
-/* history.c: a row of the history as "21:59:03  server01  Active -> Degraded …". */
-const char *history_line(const json_t *row, char *text, size_t size);
+/* Formats a history row as "21:59:03  server01  Active -> Degraded …" (history.c). */
+const char *history_format_line(const json_t *row, char *text, size_t size);
 
-/* peers.c: nothing where the group has none. */
-void peers_print(FILE *out, const json_t *group);
-const char *peers_node(const json_t *node, char *text, size_t size); /* "silent, blocked (ask)" */
-/* An answer with "passed_on", without a line's end: "the pause of mail is passed on to …". */
-void peers_print_passed(const json_t *answer, const char *what, const char *group);
+/* Prints the group's lease and peer state; prints nothing unless in peer mode (peers.c). */
+void peers_print_status(FILE *out, const json_t *group);
+const char *peers_format_liveness(const json_t *node, char *text, size_t size);
+/* Prints "the move of mail was forwarded to …", without a newline, for a forwarded command. */
+void peers_print_forwarding_notice(const json_t *answer, const char *group);
 
-/* move.c: a request that acts, with group, reason and by; and following a move that it begins, step
- * by step. Takes the request; returns the exit code. */
-json_t *move_request(const struct args *args, const char *verb); /* the last word of its path */
-int move_follow(const struct args *args, json_t *request);
-/* Sends the request, which it takes, and prints `done` if all went well. Returns the exit code. */
-int move_simple(const struct args *args, json_t *request, const char *done);
+/* Builds the POST request of an operator's command, with its group, reason and user. `verb` is the
+ * last segment of the URL path (move.c). */
+json_t *build_operator_command_request(const struct args *args, const char *verb);
+/* Sends and frees the request, and prints each step of the move. Returns the exit code. */
+int send_command_and_show_progress(const struct args *args, json_t *request);
+/* Sends a request to batond, frees it, and prints `done` on success. Returns the exit code. */
+int send_command_and_print_result(const struct args *args, json_t *request, const char *done);
 
-/* ---- client.c: the daemon's socket ---------------------------------------------------- */
+/* ---- client.c: requests to batond ---- */
 
 struct client;
 
-#define CLIENT_FOR_EVER (-1)
+#define CLIENT_NO_TIMEOUT (-1)
 
-/* Connect. NULL where nobody answers: that has been said then, with what to do; errno says why. */
+/* Connects to batond. On failure, prints an error with advice and returns NULL with errno set. */
 struct client *client_open(const struct args *args);
 void client_close(struct client *client);
-int client_fd(const struct client *client);    /* readable when more has come; -1: none */
-uid_t client_uid(const struct client *client); /* of batond */
-/* Is anybody there? Says nothing; errno says why not. */
-bool client_listens(const char *socket);
+int client_fd(const struct client *client); /* the socket to poll for input; -1 if none */
+/* Returns whether a process listens on the socket. Prints nothing; sets errno on failure. */
+bool client_can_connect(const char *socket);
 
-/* A request, to which its other keys are added. `route` is a row of core/api/http/route.c, like
- * "POST /v1/groups/{group}/pause". `group` may be NULL. */
-json_t *client_request(const char *route, const char *group);
-json_t *client_status(const char *group); /* of that group, or with NULL of all */
+/* Builds a request, to which the caller may add keys. `route` is a row of core/api/http/route.c,
+ * like "POST /v1/groups/{group}/pause". `group` may be NULL. */
+json_t *client_new_request(const char *route, const char *group);
+json_t *client_new_status_request(const char *group); /* NULL: all groups */
 
-/* Send a request (takes the reference), after the answer to the one before. */
+/* Sends a request and steals its reference. The previous response must be complete. */
 void client_send(struct client *client, json_t *request);
 
-/* The next line of the answer; waits `timeout_ms` at most. NULL: nothing came, and `*gone` says
- * whether nothing will. An answer in plain text comes as {"ok":true,"text":…}. */
-json_t *client_next(struct client *client, int timeout_ms, bool *gone);
+/* Returns the next line of the response, or NULL after `timeout_ms`. Sets `*gone` if no more lines
+ * will arrive. A plain-text response is returned as {"ok":true,"text":…}. */
+json_t *client_receive(struct client *client, int timeout_ms, bool *gone);
 
-/* Send a request, and wait so long for its answer. That to client_status comes in pieces,
- * which are put together: batond has other things to do in between. NULL: as client_next. */
-json_t *client_say(struct client *client, json_t *request, int timeout_ms, bool *gone);
+/* Sends a request and waits for the response. Joins the pages of a status response, which batond
+ * splits so that its event loop is not held up. Returns NULL as client_receive does. */
+json_t *client_request_all_pages(
+    struct client *client, json_t *request, int timeout_ms, bool *gone);
 
-/* One request, one answer: sends and waits 10 s. On an error the words are printed, or
- * the answer with --json; then NULL and `*code` is the exit code. */
-json_t *client_ask(const struct args *args, json_t *request, int *code);
-json_t *client_ask_within(const struct args *args, json_t *request, int timeout_ms, int *code);
+/* Connects, sends one request and waits up to 10 s for the response. On failure, prints the error
+ * (as JSON with --json), stores the exit code in `*code` and returns NULL. */
+json_t *client_call(const struct args *args, json_t *request, int *code);
+json_t *client_call_with_timeout(
+    const struct args *args, json_t *request, int timeout_ms, int *code);
+/* Like client_call, but prints the response: as JSON with --json, else with `print`. Returns the
+ * exit code. */
+int client_call_and_print(
+    const struct args *args, json_t *request,
+    void (*print)(const struct args *args, const json_t *answer));
+/* Returns the status of all groups, or NULL without a message. Stores batond's user ID in `*uid`
+ * unless that is NULL. */
+json_t *client_try_fetch_status(const char *socket, int timeout_ms, uid_t *uid);
 
-/* Print an answer's error, or with --json the answer. Returns the exit code. */
-int client_refused(const struct args *args, const json_t *answer);
-/* Report that the connection was closed, after checking whether batond has ended. `if_ended`
+int64_t client_now_ms(void); /* CLOCK_MONOTONIC */
+
+/* Prints the error of a response, or with --json the whole response. Returns the exit code. */
+int client_report_error(const struct args *args, const json_t *answer);
+/* Reports that the connection was closed, after checking whether batond has exited. `if_ended`
  * completes the sentence "batond has ended". Returns the exit code. */
-int client_disconnected(const struct args *args, const struct client *client, const char *if_ended);
-/* Report that no answer came; `gone` is that of client_next. Returns the exit code. */
-int client_silent(const struct args *args, const struct client *client, bool gone);
+int client_report_closed(
+    const struct args *args, const struct client *client, const char *if_ended);
+/* Reports that batond did not respond; `gone` is from client_receive. Returns the exit code. */
+int client_report_no_response(const struct args *args, const struct client *client, bool gone);
 
-/* ---- print.c -------------------------------------------------------------------------- */
+/* ---- print.c ---- */
 
-/* May colours and signs be used on standard output? A terminal, and no NO_COLOR. */
-bool print_fancy(void);
-bool print_terminal(void);
-/* SGR sequence for a word like "Active", "fail", "done"; "" where none or not fancy. */
-const char *print_colour(const char *word);
-const char *print_bold(void);
-const char *print_dim(void);
-const char *print_plain(void);
-/* "2026-11-24 22:59:03", in the local time zone. */
-const char *print_time(int64_t wall_ms, bool with_ms, char *text, size_t size);
-/* "grant", "start: add the floating address"; a kind that its action's name says, once. */
-const char *print_step_words(const json_t *step, char *text, size_t size);
+/* Returns whether stdout may use colours and symbols: it is a terminal, and NO_COLOR is unset. */
+bool ansi_is_enabled(void);
+bool stdout_is_tty(void);
+/* Returns the colour escape sequence for a state like "Active" or "fail"; "" for no colour. */
+const char *ansi_colour_for_status(const char *word);
+const char *ansi_bold(void);
+const char *ansi_dim(void);
+const char *ansi_reset(void);
+/* Formats a time as "2026-11-24 22:59:03" in the local time zone. */
+const char *format_wall_time(int64_t wall_ms, bool with_ms, char *text, size_t size);
+/* Formats a step as "KIND: ACTION", or shorter if the action is empty or repeats the kind. */
+const char *format_step_name(const json_t *step, char *text, size_t size);
+/* Prints a step's attempt number, its duration if `timed`, and the reason why it failed. */
+void print_step_attempt_and_result(FILE *out, const json_t *step, bool timed);
 void print_json(const json_t *json);
-void print_json_line(const json_t *json); /* and flush: for streams */
-/* To standard error; with --json as an object on standard output. Returns `code`. */
+void print_json_and_free(json_t *json);
+void print_json_line(const json_t *json); /* prints JSON on one line, and flushes stdout */
+/* Prints an error to stderr, or with --json as an object to stdout. Returns `code`. */
 int print_error(const struct args *args, int code, const char *word, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-/* What the answer warns of, if anything; with --json it is in the answer. */
-void print_warning(const struct args *args, const json_t *answer);
+/* Prints the warning of a response, if any. Prints nothing with --json, whose output has it. */
+void print_response_warning(const struct args *args, const json_t *answer);
 
-/* history.c: a row of the history; text that a spreadsheet would run as a formula gets a ' before
- * it.
- */
-void csv_head(FILE *out);
-void csv_row(FILE *out, const json_t *row);
+/* Returns the symbol for a step's status, such as ✓ for "done"; a word if colours are off. */
+const char *get_step_symbol(const char *status);
 
-/* ✓ of "done", ▸ of "running" …; a word in its place where print_fancy() is false. */
-const char *print_step_sign(const char *status);
-
-/* The first word of the command, or NULL. */
-static inline const char *args_group(const struct args *args)
+/* Returns the first positional argument, which names the group, or NULL. */
+static inline const char *args_group_name(const struct args *args)
 {
-    return args->n_words > 0 ? args->word[0] : NULL;
+    return args->n_args > 0 ? args->arg[0] : NULL;
 }
 
-const char *text_at(const json_t *object, const char *key); /* "" if missing */
-int64_t int_at(const json_t *object, const char *key);      /* 0 if missing */
+const char *text_at(const json_t *object, const char *key); /* "" if the key is missing */
+int64_t int_at(const json_t *object, const char *key);      /* 0 if the key is missing */
 bool bool_at(const json_t *object, const char *key);
+/* Returns the first object of `array` whose `key` is the string `value`, or NULL. */
+const json_t *find_json_object_by_field(const json_t *array, const char *key, const char *value);
+bool is_in_name_list(const char *name, const char *const *names); /* `names` ends with NULL */
 
-/* ---- wrap.c: a terminal's width --------------------------------------------------------- */
+struct duration {
+    char text[DATE_SIZE];
+};
+
+/* Formats the milliseconds at `key` like date_format_duration. */
+struct duration duration_at(const json_t *object, const char *key);
+
+/* ---- wrap.c: wrapping text to the terminal's width ---- */
 
 struct wrap {
     FILE *memory;
@@ -208,20 +238,22 @@ struct wrap {
     size_t size;
 };
 
-/* Write to what wrap_open returns: on a terminal wrap_close prints it with lines that fit. */
+/* Returns a stream whose text wrap_close prints word-wrapped; plain stdout if not a terminal. */
 FILE *wrap_open(struct wrap *fold);
 void wrap_close(struct wrap *fold);
 void wrap_text(FILE *out, const char *text, int columns);
-/* As much of one line as fits, with "…" where that isn't all. */
-void wrap_cut(FILE *out, const char *text, int columns);
-void print_size(int *rows, int *columns); /* of the terminal; 24 and 80 where there is none */
+/* Prints one line, truncated with "…" if it is wider than `columns`. */
+void wrap_print_truncated(FILE *out, const char *text, int columns);
+void get_terminal_size(int *rows, int *columns); /* 24 rows, 80 columns without a terminal */
 
-/* ---- files ---------------------------------------------------------------------------- */
+/* ---- save.c: writing files ---- */
 
-/* save.c: complete or not at all, written beside it, then renamed; an existing file keeps its
- * mode. What is no plain file, such as /dev/stdout, is written to. In a system user's
- * folder root writes as that user. False: errno says why. */
+/* Writes a file atomically, by renaming a temporary file; an existing file keeps its mode. A
+ * special file such as /dev/stdout is written directly. In a system user's directory, root writes
+ * as that user. Returns false with errno set on failure (save.c). */
 bool save_file(const char *file, const char *text, size_t len);
-bool save_same(const char *file, const char *other); /* plain files: are they one? */
+/* Writes all `len` bytes, retrying after a signal. Returns false with errno set on failure. */
+bool save_write_all(int fd, const char *text, size_t len);
+bool is_same_file(const char *file, const char *other); /* false unless both are regular files */
 
 #endif

@@ -1,4 +1,4 @@
-/* Requests to batond: HTTP on its UNIX socket. */
+/* Sends requests to batond, as HTTP over its UNIX socket. */
 #include "baton.h"
 
 #include <curl/curl.h>
@@ -10,32 +10,30 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ANSWER_MS      10000
+#define RESPONSE_MS    10000
 #define GROUPS_AT_ONCE 50
-#define UNTAKEN_MAX    (64 << 20) /* bytes: 5000 rows of the history are some 3 MiB */
+#define BUFFER_MAX     (64 << 20) /* bytes; 5000 history rows are about 3 MiB */
 
 struct client {
-    int fd;             /* libcurl's; -1: it has none */
-    const char *socket; /* borrowed from the arguments */
+    int fd;             /* libcurl's socket; -1 if it has none */
+    const char *socket; /* path of batond's socket; not owned */
     struct ucred batond;
     CURLM *multi;
     CURL *easy;
     struct curl_slist *headers;
     bool running;
-    CURLcode end; /* of the last request */
-    char *text;   /* what has come and was not taken yet */
+    CURLcode end; /* libcurl's result of the last HTTP request */
+    char *text;   /* received bytes that are not parsed yet */
     size_t used;
 };
 
-static int unreachable(const struct args *args, int why)
+static int report_unreachable(const struct args *args, int why)
 {
-    const char *what = strerror(why);
-
     if (why == EACCES) {
         return print_error(
             args, BATON_UNREACHABLE, "unreachable",
-            "may not use %s: run it as root (sudo baton …), or join the socket's group for read "
-            "access",
+            "permission denied on %s: run baton as root (sudo baton …), or join the socket's group "
+            "for read access",
             args->socket);
     }
     return print_error(
@@ -45,18 +43,17 @@ static int unreachable(const struct args *args, int why)
         "Another socket?       baton --socket PATH …, or set BATON_SOCKET\n"
         "With <peers>, the guardian stops the service on this server within seconds, and another "
         "server takes over. Without <peers>, the service is not touched.",
-        args->socket, why == ENOENT ? "there is no such socket" : what);
+        args->socket, why == ENOENT ? "there is no such socket" : strerror(why));
 }
 
-/* ---- The connection --------------------------------------------------------------------- */
-
-/* False with errno. libcurl would not say why there is no connection, nor who is at its end. */
-static bool knock(const char *path, struct ucred *peer)
+/* Makes a test connection and stores the peer's credentials. Returns false with errno set on
+ * failure. libcurl would report neither the errno nor the credentials. */
+static bool connect_and_get_credentials(const char *path, struct ucred *peer)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     socklen_t size = sizeof *peer;
     int fd, why;
-    bool there;
+    bool connected;
 
     if (strlen(path) >= sizeof address.sun_path) {
         errno = ENAMETOOLONG;
@@ -64,28 +61,28 @@ static bool knock(const char *path, struct ucred *peer)
     }
     memcpy(address.sun_path, path, strlen(path));
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    there = fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
-            getsockopt(fd, SOL_SOCKET, SO_PEERCRED, peer, &size) == 0;
+    connected = fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 &&
+                getsockopt(fd, SOL_SOCKET, SO_PEERCRED, peer, &size) == 0;
     why = errno;
     if (fd >= 0) {
         close(fd);
     }
     errno = why;
-    return there;
+    return connected;
 }
 
-bool client_listens(const char *path)
+bool client_can_connect(const char *path)
 {
     struct ucred peer;
 
-    return knock(path, &peer);
+    return connect_and_get_credentials(path, &peer);
 }
 
-static size_t keep_bytes(char *data, size_t one, size_t len, void *arg)
+static size_t on_data_received(char *data, size_t one, size_t len, void *arg)
 {
     struct client *client = arg;
 
-    if (client->used + len > UNTAKEN_MAX) {
+    if (client->used + len > BUFFER_MAX) {
         return CURL_WRITEFUNC_ERROR;
     }
     client->text = realloc(client->text, client->used + len + 1);
@@ -94,34 +91,35 @@ static size_t keep_bytes(char *data, size_t one, size_t len, void *arg)
     return one * len;
 }
 
-static int on_socket_made(void *arg, curl_socket_t fd, curlsocktype purpose)
+static int on_socket_created(void *arg, curl_socket_t fd, curlsocktype purpose)
 {
     (void)purpose;
     ((struct client *)arg)->fd = fd;
     return CURL_SOCKOPT_OK;
 }
 
-/* A daemon that turns this client away answers before it is asked. libcurl does not read then. */
-static int close_socket(void *arg, curl_socket_t fd)
+/* Reads pending data before closing the socket. When batond rejects a client, it responds before
+ * the request is sent, and libcurl does not read that response. */
+static int drain_and_close_socket(void *arg, curl_socket_t fd)
 {
     struct client *client = arg;
     char unread[512];
     ssize_t len = recv(fd, unread, sizeof unread, MSG_DONTWAIT);
 
     if (len > 0 && client->used == 0) {
-        keep_bytes(unread, 1, (size_t)len, client);
+        on_data_received(unread, 1, (size_t)len, client);
     }
     client->fd = -1;
     return close(fd);
 }
 
-/* NULL with errno. */
+/* Creates a client. Returns NULL with errno set if batond can't be reached. */
 static struct client *client_new(const char *socket)
 {
     struct client *client;
     struct ucred peer;
 
-    if (!knock(socket, &peer)) {
+    if (!connect_and_get_credentials(socket, &peer)) {
         return NULL;
     }
     client = calloc(1, sizeof *client);
@@ -136,11 +134,11 @@ static struct client *client_new(const char *socket)
     curl_easy_setopt(client->easy, CURLOPT_UNIX_SOCKET_PATH, socket);
     curl_easy_setopt(client->easy, CURLOPT_PROXY, "");
     curl_easy_setopt(client->easy, CURLOPT_PATH_AS_IS, 1L);
-    curl_easy_setopt(client->easy, CURLOPT_SOCKOPTFUNCTION, on_socket_made);
+    curl_easy_setopt(client->easy, CURLOPT_SOCKOPTFUNCTION, on_socket_created);
     curl_easy_setopt(client->easy, CURLOPT_SOCKOPTDATA, client);
-    curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETFUNCTION, close_socket);
+    curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETFUNCTION, drain_and_close_socket);
     curl_easy_setopt(client->easy, CURLOPT_CLOSESOCKETDATA, client);
-    curl_easy_setopt(client->easy, CURLOPT_WRITEFUNCTION, keep_bytes);
+    curl_easy_setopt(client->easy, CURLOPT_WRITEFUNCTION, on_data_received);
     curl_easy_setopt(client->easy, CURLOPT_WRITEDATA, client);
     return client;
 }
@@ -151,7 +149,7 @@ struct client *client_open(const struct args *args)
     int why = errno;
 
     if (client == NULL) {
-        unreachable(args, why);
+        report_unreachable(args, why);
     }
     errno = why;
     return client;
@@ -173,28 +171,21 @@ int client_fd(const struct client *client)
     return client->fd;
 }
 
-uid_t client_uid(const struct client *client)
-{
-    return client->batond.uid;
-}
-
-/* ---- A request -------------------------------------------------------------------------- */
-
-json_t *client_request(const char *route, const char *group)
+json_t *client_new_request(const char *route, const char *group)
 {
     return json_pack(
-        "{s:s,s:o*}", "route", route, "group", group != NULL ? text_json(group) : NULL);
+        "{s:s,s:o*}", "route", route, "group", group != NULL ? text_to_json_string(group) : NULL);
 }
 
-json_t *client_status(const char *group)
+json_t *client_new_status_request(const char *group)
 {
-    json_t *request = client_request("GET /v1/groups", group);
+    json_t *request = client_new_request("GET /v1/groups", group);
 
     json_object_set_new(request, "limit", json_integer(GROUPS_AT_ONCE));
     return request;
 }
 
-static void print_escaped(FILE *url, const json_t *value)
+static void print_url_encoded(FILE *url, const json_t *value)
 {
     char *text = json_is_string(value) ? strdup(json_string_value(value))
                                        : json_dumps(value, JSON_ENCODE_ANY);
@@ -205,33 +196,33 @@ static void print_escaped(FILE *url, const json_t *value)
     free(text);
 }
 
-/* Takes out of `keys` what has become part of the URL. */
-static char *make_url(json_t *keys, bool posts)
+/* Builds a request's URL from `keys`, and deletes the keys that the URL's path has used. */
+static char *build_url(json_t *keys, bool posts)
 {
-    const char *path = strchr(text_at(keys, "route"), '/'), *hole = strstr(path, "{group}"), *name;
-    char *text, mark = '?';
+    const char *path = strchr(text_at(keys, "route"), '/'), *slot = strstr(path, "{group}"), *name;
+    char *text, separator = '?';
     size_t len;
     FILE *url = open_memstream(&text, &len);
     json_t *value;
 
-    fprintf(url, "http://batond%.*s", hole != NULL ? (int)(hole - path) : (int)strlen(path), path);
-    if (hole != NULL) {
-        print_escaped(url, json_object_get(keys, "group"));
-        fputs(hole + strlen("{group}"), url);
+    fprintf(url, "http://batond%.*s", slot != NULL ? (int)(slot - path) : (int)strlen(path), path);
+    if (slot != NULL) {
+        print_url_encoded(url, json_object_get(keys, "group"));
+        fputs(slot + strlen("{group}"), url);
         json_object_del(keys, "group");
     }
     json_object_del(keys, "route");
     json_object_foreach(posts ? NULL : keys, name, value)
     {
-        fprintf(url, "%c%s=", mark, name);
-        print_escaped(url, value);
-        mark = '&';
+        fprintf(url, "%c%s=", separator, name);
+        print_url_encoded(url, value);
+        separator = '&';
     }
     fclose(url);
     return text;
 }
 
-static void carry_on(struct client *client)
+static void advance_curl_transfer(struct client *client)
 {
     int running, left;
     const CURLMsg *message;
@@ -248,7 +239,7 @@ void client_send(struct client *client, json_t *request)
 {
     json_t *keys = json_copy(request);
     bool posts = strncmp(text_at(keys, "route"), "POST", 4) == 0;
-    char *url = make_url(keys, posts), *body = json_dumps(keys, JSON_COMPACT);
+    char *url = build_url(keys, posts), *body = json_dumps(keys, JSON_COMPACT);
 
     curl_multi_remove_handle(client->multi, client->easy);
     curl_easy_setopt(client->easy, CURLOPT_URL, url);
@@ -259,22 +250,15 @@ void client_send(struct client *client, json_t *request)
     curl_multi_add_handle(client->multi, client->easy);
     client->running = true;
     client->used = 0;
-    carry_on(client);
+    advance_curl_transfer(client);
     free(body);
     free(url);
     json_decref(keys);
     json_decref(request);
 }
 
-/* ---- Its answer ------------------------------------------------------------------------- */
-
-static json_t *failure(const char *code, const char *text)
-{
-    return json_pack("{s:b,s:{s:s,s:s}}", "ok", 0, "error", "code", code, "text", text);
-}
-
-/* A line of JSON, or of server-sent events; their first one says that the request is accepted. */
-static json_t *read_line(const char *line, size_t len)
+/* Parses a line of JSON or server-sent events. A "retry:" line means the request was accepted. */
+static json_t *parse_json_or_event_line(const char *line, size_t len)
 {
     size_t skip = len > 6 && strncmp(line, "data: ", 6) == 0 ? 6 : 0;
 
@@ -284,8 +268,8 @@ static json_t *read_line(const char *line, size_t len)
     return line[skip] == '{' ? json_loadb(line + skip, len - skip, 0, NULL) : NULL;
 }
 
-/* The next of all that has come; NULL if there is none. Plain text is taken whole or not at all. */
-static json_t *take_line(struct client *client)
+/* Removes and parses the next buffered line, if any. Plain text is returned only when complete. */
+static json_t *pop_parsed_response_line(struct client *client)
 {
     const char *type = NULL;
     json_t *json = NULL;
@@ -303,25 +287,27 @@ static json_t *take_line(struct client *client)
            (end = memchr(client->text, '\n', client->used)) != NULL) {
         size_t len = (size_t)(end - client->text);
 
-        json = read_line(client->text, len);
+        json = parse_json_or_event_line(client->text, len);
         client->used -= len + 1;
         memmove(client->text, end + 1, client->used);
     }
     return json;
 }
 
-/* If the request has ended in a way that has words of its own: these, once. */
-static json_t *take_failure(struct client *client)
+/* Returns an error response, once, if the last response exceeded the size limit; else NULL. */
+static json_t *pop_size_limit_error(struct client *client)
 {
     CURLcode end = client->end;
 
     client->end = CURLE_GOT_NOTHING;
     return end == CURLE_WRITE_ERROR
-               ? failure("limit", "the answer is larger than 64 MiB: is this batond's socket?")
+               ? json_pack(
+                     "{s:b,s:{s:s,s:s}}", "ok", 0, "error", "code", "limit", "text",
+                     "the response exceeds 64 MiB: is this batond's socket?")
                : NULL;
 }
 
-static int64_t steady_ms(void)
+int64_t client_now_ms(void)
 {
     struct timespec now;
 
@@ -329,29 +315,29 @@ static int64_t steady_ms(void)
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-json_t *client_next(struct client *client, int timeout_ms, bool *gone)
+json_t *client_receive(struct client *client, int timeout_ms, bool *gone)
 {
-    int64_t end_ms = steady_ms() + timeout_ms;
+    int64_t end_ms = client_now_ms() + timeout_ms;
     json_t *line;
     bool waited = false;
 
     *gone = false;
-    while ((line = take_line(client)) == NULL && client->running) {
-        int64_t left_ms = timeout_ms == CLIENT_FOR_EVER ? 1000 : end_ms - steady_ms();
+    while ((line = pop_parsed_response_line(client)) == NULL && client->running) {
+        int64_t left_ms = timeout_ms == CLIENT_NO_TIMEOUT ? 1000 : end_ms - client_now_ms();
 
         if (left_ms <= 0 && waited) {
             return NULL;
         }
         curl_multi_poll(client->multi, NULL, 0, left_ms > 0 ? (int)left_ms : 0, NULL);
-        carry_on(client);
+        advance_curl_transfer(client);
         waited = true;
     }
-    line = line != NULL ? line : take_failure(client);
+    line = line != NULL ? line : pop_size_limit_error(client);
     *gone = line == NULL;
     return line;
 }
 
-int client_refused(const struct args *args, const json_t *answer)
+int client_report_error(const struct args *args, const json_t *answer)
 {
     const json_t *error = json_object_get(answer, "error");
 
@@ -359,14 +345,14 @@ int client_refused(const struct args *args, const json_t *answer)
         print_json_line(answer);
     } else {
         fprintf(stderr, "baton: %s: %s\n", text_at(error, "code"), text_at(error, "text"));
-        if (strcmp(text_at(error, "code"), "refused") == 0 && args->of_group && args->n_words > 0) {
-            fprintf(stderr, "For the state, and what to do: baton why %s\n", args->word[0]);
+        if (strcmp(text_at(error, "code"), "refused") == 0 && args->has_group && args->n_args > 0) {
+            fprintf(stderr, "For the group's state and advice: baton why %s\n", args->arg[0]);
         }
     }
     return strcmp(text_at(error, "code"), "unreachable") == 0 ? BATON_UNREACHABLE : BATON_NO;
 }
 
-/* A process that is exiting may still accept a connection, so the test is a whole request. */
+/* Returns whether batond has exited. Sends a request, since an exiting process may still accept. */
 static bool has_batond_ended(const struct client *client)
 {
     struct client *second = client_new(client->socket);
@@ -376,37 +362,38 @@ static bool has_batond_ended(const struct client *client)
         return errno == ENOENT || errno == ECONNREFUSED;
     }
     if (second->batond.pid == client->batond.pid) {
-        json_decref(client_say(second, client_request("GET /healthz", NULL), ANSWER_MS, &ended));
+        json_decref(client_request_all_pages(
+            second, client_new_request("GET /healthz", NULL), RESPONSE_MS, &ended));
     }
     client_close(second);
     return ended;
 }
 
-int client_disconnected(const struct args *args, const struct client *client, const char *if_ended)
+int client_report_closed(const struct args *args, const struct client *client, const char *if_ended)
 {
-    const char *group = args->of_group ? args_group(args) : NULL;
+    const char *group = args->has_group ? args_group_name(args) : NULL;
 
     if (has_batond_ended(client)) {
         return print_error(args, BATON_UNREACHABLE, "unreachable", "batond has ended%s", if_ended);
     }
     return print_error(
         args, BATON_UNREACHABLE, "unreachable",
-        "the connection to batond was closed, but batond still runs, and what has begun goes on. "
-        "See: baton status%s%s",
+        "the connection to batond was closed, but batond still runs, and any operation in progress "
+        "continues. See: baton status%s%s",
         group != NULL ? " " : "", group != NULL ? group : "");
 }
 
-int client_silent(const struct args *args, const struct client *client, bool gone)
+int client_report_no_response(const struct args *args, const struct client *client, bool gone)
 {
     if (gone) {
-        return client_disconnected(args, client, " before it answered; see: journalctl -u batond");
+        return client_report_closed(args, client, " before it answered; see: journalctl -u batond");
     }
     return print_error(
         args, BATON_UNREACHABLE, "unreachable",
-        "batond at the socket does not answer in time; see: journalctl -u batond");
+        "batond does not answer in time; see: journalctl -u batond");
 }
 
-json_t *client_say(struct client *client, json_t *request, int timeout_ms, bool *gone)
+json_t *client_request_all_pages(struct client *client, json_t *request, int timeout_ms, bool *gone)
 {
     json_t *whole = NULL, *groups = NULL;
     json_int_t after;
@@ -415,8 +402,8 @@ json_t *client_say(struct client *client, json_t *request, int timeout_ms, bool 
         json_t *answer;
 
         client_send(client, json_incref(request));
-        answer = client_next(client, timeout_ms, gone);
-        after = json_integer_value(json_object_get(answer, "after"));
+        answer = client_receive(client, timeout_ms, gone);
+        after = int_at(answer, "after");
         json_object_set_new(request, "after", json_integer(after));
         if (groups != NULL && bool_at(answer, "ok")) {
             json_array_extend(groups, json_object_get(answer, "groups"));
@@ -434,34 +421,63 @@ json_t *client_say(struct client *client, json_t *request, int timeout_ms, bool 
     return whole;
 }
 
-json_t *client_ask(const struct args *args, json_t *request, int *code)
+json_t *client_call(const struct args *args, json_t *request, int *code)
 {
-    return client_ask_within(args, request, ANSWER_MS, code);
+    return client_call_with_timeout(args, request, RESPONSE_MS, code);
 }
 
-json_t *client_ask_within(const struct args *args, json_t *request, int timeout_ms, int *code)
+json_t *client_call_with_timeout(
+    const struct args *args, json_t *request, int timeout_ms, int *code)
 {
     struct client *client = client_open(args);
-    json_t *answer = NULL;
-    bool gone = true;
+    json_t *answer;
+    bool gone;
 
     if (client == NULL) {
         json_decref(request);
         *code = BATON_UNREACHABLE;
         return NULL;
     }
-    answer = client_say(client, request, timeout_ms, &gone);
-    if (answer == NULL) {
-        *code = client_silent(args, client, gone);
-        client_close(client);
-        return NULL;
-    }
+    answer = client_request_all_pages(client, request, timeout_ms, &gone);
+    *code = answer == NULL ? client_report_no_response(args, client, gone) : BATON_DONE;
     client_close(client);
-    if (!bool_at(answer, "ok")) {
-        *code = client_refused(args, answer);
+    if (answer != NULL && !bool_at(answer, "ok")) {
+        *code = client_report_error(args, answer);
         json_decref(answer);
         return NULL;
     }
-    *code = BATON_DONE;
+    return answer;
+}
+
+int client_call_and_print(
+    const struct args *args, json_t *request,
+    void (*print)(const struct args *args, const json_t *answer))
+{
+    int code;
+    json_t *answer = client_call(args, request, &code);
+
+    if (answer != NULL && args->json) {
+        print_json(answer);
+    } else if (answer != NULL) {
+        print(args, answer);
+    }
+    json_decref(answer);
+    return code;
+}
+
+json_t *client_try_fetch_status(const char *socket, int timeout_ms, uid_t *uid)
+{
+    struct client *client = client_new(socket);
+    json_t *answer;
+    bool gone;
+
+    if (client == NULL) {
+        return NULL;
+    }
+    if (uid != NULL) {
+        *uid = client->batond.uid;
+    }
+    answer = client_request_all_pages(client, client_new_status_request(NULL), timeout_ms, &gone);
+    client_close(client);
     return answer;
 }

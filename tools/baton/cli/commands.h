@@ -1,4 +1,4 @@
-/* What commands there are: names, arguments, help. main.c reads the arguments by it. */
+/* The table of commands (names, arguments, help), by which main.c parses the command line. */
 #ifndef BATON_CLI_COMMANDS_H
 #define BATON_CLI_COMMANDS_H
 
@@ -8,25 +8,25 @@
 
 struct command {
     const char *name;
-    const char *arguments; /* and the options that are required or depend on each other */
-    int words_min, words_max;
+    const char *arguments; /* synopsis: arguments, and required or dependent options */
+    int min_args, max_args;
     int (*run)(const struct args *args);
-    const char *about;       /* one line */
-    const char *description; /* may be NULL */
+    const char *about;       /* one-line summary */
+    const char *description; /* longer help text; may be NULL */
     const char *examples;
 };
 
-/* baton and baton-migrate each define these. */
+/* baton and baton-migrate each define their own name and command table. */
 extern const char commands_program[];
 extern const struct command commands[];
 extern const size_t n_commands;
 
-bool command_of_group(const struct command *command); /* is its first argument a GROUP? */
+bool command_has_group_arg(const struct command *command);
 
-/* complete.c: print what may stand in the place of the last of `words`, those behind "baton": a
- * line each, a tab, what it is. A line ":files" or ":directories" leaves it to the shell. */
+/* Prints the completions for the last of `words`, the arguments after "baton", as lines of
+ * "CANDIDATE<tab>DESCRIPTION". A line ":files" or ":directories" makes the shell complete paths. */
 int command_complete(const struct args *args, int n, char **words);
-/* The command that was meant by a mistyped one; NULL: none is near. */
-const char *command_nearest(const char *word);
+/* Returns the command whose name is closest to a mistyped one, or NULL if none is close. */
+const char *command_find_similar(const char *word);
 
 #endif

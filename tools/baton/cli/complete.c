@@ -1,9 +1,8 @@
-/* baton complete, which the shells ask for what may come next: tools/completion has their side.
+/* Implements `baton complete`, which the shell completion scripts in tools/completion call.
  *
- * All of it is read from the tables of commands and options; groups and nodes from
- * batond, or where that can't be asked, from its configuration. A command that is added there
- * completes without a line here. It answers within seconds, whatever hangs, and never complains.
- */
+ * Candidates come from the tables of commands and options, so a new command needs no change here.
+ * Group and node names come from batond, or from its configuration if batond is unreachable. The
+ * command ends within seconds even if something hangs, and never prints an error. */
 #include "commands.h"
 
 #include "base/names.h"
@@ -15,24 +14,23 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CONFIG_DEFAULT "/etc/baton/baton.xml"
-#define PATIENCE_S     3    /* of the whole, whatever hangs */
-#define ANSWER_MS      2000 /* of batond */
-#define WORD_SIZE      64
+#define TIMEOUT_S   3    /* time limit of the whole command */
+#define RESPONSE_MS 2000 /* timeout for batond's response */
+#define WORD_SIZE   64
 
-/* The words before the one that is completed, taken apart. */
+/* The part of a command line that precedes the word which the shell is completing. */
 struct typed {
-    const struct command *command; /* NULL: not complete yet */
-    const char *first;             /* of a command of two words */
-    const char *value_of;          /* an option whose value comes next, without "--" */
+    const struct command *command; /* NULL until the command name is complete */
+    const char *first;             /* first word of the command name */
+    const char *value_of;          /* option that still needs its value, without "--" */
     const char *socket, *config;
-    int n_words;
-    const char *group; /* that its nodes are of */
-    bool no_options;   /* after "--" */
+    int n_args;
+    const char *group; /* group whose node names are completion candidates */
+    bool no_options;   /* a "--" argument has ended the options */
 };
 
-/* The word of the usage for the argument that comes next: "GROUP", "FILE"; "" where none does. */
-static void argument_word(const struct command *command, int index, char *word)
+/* Copies the placeholder of argument `index` in the synopsis ("GROUP", "FILE" or "") to `word`. */
+static void find_synopsis_placeholder(const struct command *command, int index, char *word)
 {
     const char *at = command->arguments;
     bool is_value = false;
@@ -43,7 +41,7 @@ static void argument_word(const struct command *command, int index, char *word)
         size_t len = strcspn(start, " ]");
 
         if (strncmp(start, "--", 2) == 0) {
-            is_value = start[len] == ' '; /* "--to NODE" against "--wait]" */
+            is_value = start[len] == ' '; /* true in "--to NODE", false in "--wait]" */
         } else if (is_value) {
             is_value = false;
         } else if (
@@ -56,37 +54,20 @@ static void argument_word(const struct command *command, int index, char *word)
         at = start + len + strspn(start + len, "] ");
     }
     if (strstr(word, "…") == NULL && strstr(word, "...") == NULL) {
-        word[0] = '\0'; /* only one that repeats is still due */
+        word[0] = '\0'; /* no such argument: the last one can't be repeated */
     }
 }
 
-/* ---- Groups and nodes ---------------------------------------------------------------------- */
-
-static void offer(const char *word, const char *current, const char *about)
+static void print_candidate(const char *word, const char *current, const char *about)
 {
     if (strncmp(word, current, strlen(current)) == 0) {
         printf("%s\t%s\n", word, about);
     }
 }
 
-static json_t *ask_status(const struct typed *typed)
+static bool complete_names_from_batond(const struct typed *typed, bool nodes, const char *current)
 {
-    struct args args = {.socket = typed->socket};
-    struct client *client = client_open(&args);
-    json_t *answer;
-    bool gone;
-
-    if (client == NULL) {
-        return NULL;
-    }
-    answer = client_say(client, client_status(NULL), ANSWER_MS, &gone);
-    client_close(client);
-    return answer;
-}
-
-static bool offer_running(const struct typed *typed, bool nodes, const char *current)
-{
-    json_t *status = ask_status(typed);
+    json_t *status = client_try_fetch_status(typed->socket, RESPONSE_MS, NULL);
     const json_t *group, *node;
     bool answered = bool_at(status, "ok");
     size_t i, j;
@@ -97,16 +78,16 @@ static bool offer_running(const struct typed *typed, bool nodes, const char *cur
 
         if (!nodes) {
             snprintf(
-                about, sizeof about, "held by %s",
+                about, sizeof about, "active on %s",
                 text_at(group, "active_node")[0] != '\0' ? text_at(group, "active_node")
                                                          : "nobody");
-            offer(text_at(group, "name"), current, about);
+            print_candidate(text_at(group, "name"), current, about);
             continue;
         }
         json_array_foreach(json_object_get(group, "nodes"), j, node)
         {
             if (typed->group == NULL || strcmp(typed->group, text_at(group, "name")) == 0) {
-                offer(text_at(node, "name"), current, text_at(node, "state"));
+                print_candidate(text_at(node, "name"), current, text_at(node, "state"));
             }
         }
     }
@@ -114,7 +95,7 @@ static bool offer_running(const struct typed *typed, bool nodes, const char *cur
     return answered;
 }
 
-static void offer_configured(const struct typed *typed, bool nodes, const char *current)
+static void complete_names_from_config(const struct typed *typed, bool nodes, const char *current)
 {
     struct baton_error error;
     struct config *config;
@@ -128,20 +109,18 @@ static void offer_configured(const struct typed *typed, bool nodes, const char *
         const struct config_group *group = &config->group[i];
 
         if (!nodes) {
-            offer(group->name, current, "configured");
+            print_candidate(group->name, current, "configured");
         }
         for (j = 0; nodes && j < group->n_nodes; j++) {
             if (typed->group == NULL || strcmp(typed->group, group->name) == 0) {
-                offer(group->node[j].name, current, "configured");
+                print_candidate(group->node[j].name, current, "configured");
             }
         }
     }
     config_free(config);
 }
 
-/* ---- Words --------------------------------------------------------------------------------- */
-
-static void offer_alternatives(const char *word, const char *current)
+static void complete_listed_choices(const char *word, const char *current)
 {
     char one[WORD_SIZE];
 
@@ -149,34 +128,35 @@ static void offer_alternatives(const char *word, const char *current)
         size_t len = strcspn(word, "|");
 
         snprintf(one, sizeof one, "%.*s", (int)len, word);
-        offer(one, current, "");
+        print_candidate(one, current, "");
         word += len + (word[len] == '|');
     }
 }
 
-/* A word of the usage says what it stands for. */
-static void offer_value(const struct typed *typed, const char *word, const char *current)
+/* Offers the values for a placeholder of the synopsis, such as NODE or FILE. */
+static void complete_placeholder_values(
+    const struct typed *typed, const char *word, const char *current)
 {
     static const char *const files[] = {"FILE", "CONFIG", "SCENARIO", "PATH"};
     bool nodes = strncmp(word, "NODE", 4) == 0;
     size_t i;
 
     if (nodes || strncmp(word, "GROUP", 5) == 0) {
-        if (typed->config != NULL || !offer_running(typed, nodes, current)) {
-            offer_configured(typed, nodes, current);
+        if (typed->config != NULL || !complete_names_from_batond(typed, nodes, current)) {
+            complete_names_from_config(typed, nodes, current);
         }
     } else if (strncmp(word, "EVENT", 5) == 0) {
         for (i = 0; i < hooks_n_events; i++) {
-            offer(hooks_events[i].name, current, hooks_events[i].when);
+            print_candidate(hooks_events[i].name, current, hooks_events[i].when);
         }
     } else if (strcmp(word, "KIND") == 0) {
-        for (i = 0; journal_kind((int)i) != NULL; i++) {
-            offer(journal_kind((int)i), current, "");
+        for (i = 0; journal_record_kind_name((int)i) != NULL; i++) {
+            print_candidate(journal_record_kind_name((int)i), current, "");
         }
     } else if (strncmp(word, "DIRECTORY", 9) == 0) {
         puts(":directories");
     } else if (strchr(word, '|') != NULL && islower((unsigned char)word[0])) {
-        offer_alternatives(word, current);
+        complete_listed_choices(word, current);
     }
     for (i = 0; i < sizeof files / sizeof files[0]; i++) {
         if (strncmp(word, files[i], strlen(files[i])) == 0) {
@@ -185,20 +165,20 @@ static void offer_value(const struct typed *typed, const char *word, const char 
     }
 }
 
-static void offer_options(const struct typed *typed, const char *current)
+static void complete_options(const struct typed *typed, const char *current)
 {
     char word[WORD_SIZE], about[160];
 
     for (const struct option_row *row = option_rows; row->name != NULL; row++) {
-        if (options_apply_to(row, typed->command->name)) {
+        if (options_is_valid_for_command(row, typed->command->name)) {
             snprintf(word, sizeof word, "--%s", row->name);
             snprintf(about, sizeof about, "%.*s", (int)strcspn(row->help, "\n"), row->help);
-            offer(word, current, about);
+            print_candidate(word, current, about);
         }
     }
 }
 
-static void offer_commands(const struct typed *typed, const char *current)
+static void complete_commands(const struct typed *typed, const char *current)
 {
     size_t i, len = typed->first == NULL ? 0 : strlen(typed->first) + 1;
     char word[WORD_SIZE], last[WORD_SIZE] = "";
@@ -211,21 +191,21 @@ static void offer_commands(const struct typed *typed, const char *current)
         }
         name += len;
         snprintf(word, sizeof word, "%.*s", (int)strcspn(name, " "), name);
-        if (strcmp(word, last) != 0) { /* "token add" and "token list": token once */
-            offer(word, current, commands[i].about);
+        if (strcmp(word, last) != 0) { /* offer "token" once for "token add" and "token list" */
+            print_candidate(word, current, commands[i].about);
         }
         snprintf(last, sizeof last, "%s", word);
     }
 }
 
-const char *command_nearest(const char *word)
+const char *command_find_similar(const char *word)
 {
     const char *nearest = NULL;
-    int least = NEAR_TYPO + 1;
+    int least = NAMES_TYPO_DISTANCE + 1;
     size_t i;
 
     for (i = 0; i < n_commands; i++) {
-        int off = near_distance(word, commands[i].name);
+        int off = names_edit_distance(word, commands[i].name);
 
         if (off < least) {
             least = off;
@@ -235,9 +215,7 @@ const char *command_nearest(const char *word)
     return nearest;
 }
 
-/* ---- What has been typed -------------------------------------------------------------------- */
-
-static void take_option(struct typed *typed, const char *word, const char *value)
+static void parse_typed_option(struct typed *typed, const char *word, const char *value)
 {
     const char *equals = strchr(word, '=');
     const struct option_row *option;
@@ -260,8 +238,9 @@ static void take_option(struct typed *typed, const char *word, const char *value
     typed->value_of = value == NULL ? option->name : NULL;
 }
 
-/* "hooks" is a command, and the first word of "hooks test". */
-static bool take_command(struct typed *typed, const char *word)
+/* Appends `word` to the command name and returns whether a command has that name. The name can
+ * still grow: "hooks" is a command, and also the first word of "hooks test". */
+static bool extend_typed_command_name(struct typed *typed, const char *word)
 {
     char name[2 * WORD_SIZE];
     size_t i;
@@ -281,37 +260,35 @@ static bool take_command(struct typed *typed, const char *word)
     return i < n_commands;
 }
 
-static void take_word(struct typed *typed, const char *word)
+static void parse_typed_argument(struct typed *typed, const char *word)
 {
     bool begins = typed->command == NULL || strchr(typed->command->name, ' ') == NULL;
 
-    if (typed->n_words > 0 || !begins || (!take_command(typed, word) && typed->command != NULL)) {
+    if (typed->n_args > 0 || !begins ||
+        (!extend_typed_command_name(typed, word) && typed->command != NULL)) {
         typed->group =
-            typed->n_words++ == 0 && typed->command != NULL && command_of_group(typed->command)
+            typed->n_args++ == 0 && typed->command != NULL && command_has_group_arg(typed->command)
                 ? word
                 : typed->group;
     }
 }
 
-/* bash gives "--format=svg" as three words, zsh as one. */
-static void take_all(struct typed *typed, int n, char **words)
+/* Parses the arguments so far. bash splits "--format=svg" into three words; zsh does not. */
+static void parse_typed_line(struct typed *typed, int n, char **words)
 {
     int i;
 
     for (i = 0; i < n; i++) {
         if (typed->value_of != NULL) {
             if (strcmp(words[i], "=") != 0) {
-                char option[WORD_SIZE];
-
-                snprintf(option, sizeof option, "%s", typed->value_of);
-                take_option(typed, option, words[i]);
+                parse_typed_option(typed, typed->value_of, words[i]);
             }
         } else if (strcmp(words[i], "--") == 0) {
             typed->no_options = true;
         } else if (words[i][0] == '-' && !typed->no_options) {
-            take_option(typed, words[i] + strspn(words[i], "-"), NULL);
+            parse_typed_option(typed, words[i] + strspn(words[i], "-"), NULL);
         } else {
-            take_word(typed, words[i]);
+            parse_typed_argument(typed, words[i]);
         }
     }
 }
@@ -322,35 +299,35 @@ int command_complete(const struct args *args, int n, char **words)
     const char *current = n > 0 ? words[n - 1] : "", *equals = strchr(current, '=');
     char word[WORD_SIZE] = "";
 
-    alarm(PATIENCE_S);
+    alarm(TIMEOUT_S);
     if (freopen("/dev/null", "w", stderr) == NULL) {
         return BATON_NO;
     }
-    take_all(&typed, n - 1, words);
+    parse_typed_line(&typed, n - 1, words);
     if (typed.value_of == NULL && strncmp(current, "--", 2) == 0 && equals != NULL) {
         char option[WORD_SIZE];
 
         snprintf(option, sizeof option, "%.*s", (int)(equals - current - 2), current + 2);
-        take_option(&typed, option, NULL);
+        parse_typed_option(&typed, option, NULL);
         current = equals + 1;
     } else if (strcmp(current, "=") == 0) {
         current = "";
     }
     if (typed.command == NULL && typed.value_of == NULL) {
-        offer_commands(&typed, current);
+        complete_commands(&typed, current);
     } else if (typed.value_of != NULL) {
         const struct option_row *row =
             options_find(typed.command != NULL ? typed.command->name : "", typed.value_of);
 
-        offer_value(&typed, row != NULL ? row->value.word : "", current);
+        complete_placeholder_values(&typed, row != NULL ? row->value.word : "", current);
     } else if (current[0] == '-' && !typed.no_options) {
-        offer_options(&typed, current);
+        complete_options(&typed, current);
     } else {
-        if (typed.n_words == 0 && strchr(typed.command->name, ' ') == NULL) {
-            offer_commands(&typed, current);
+        if (typed.n_args == 0 && strchr(typed.command->name, ' ') == NULL) {
+            complete_commands(&typed, current);
         }
-        argument_word(typed.command, typed.n_words, word);
-        offer_value(&typed, word, current);
+        find_synopsis_placeholder(typed.command, typed.n_args, word);
+        complete_placeholder_values(&typed, word, current);
     }
     return BATON_DONE;
 }

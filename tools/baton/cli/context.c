@@ -17,9 +17,7 @@
 #define TICK_US   200000
 #define STATUS_MS 5000
 
-/* ---- The world --------------------------------------------------------------------------- */
-
-static void on_signal(evutil_socket_t signal, short what, void *arg)
+static void on_termination_signal(evutil_socket_t signal, short what, void *arg)
 {
     struct context *context = arg;
 
@@ -28,38 +26,39 @@ static void on_signal(evutil_socket_t signal, short what, void *arg)
     context->stopped = true;
 }
 
-static void on_tick(evutil_socket_t fd, short what, void *arg)
+static void on_wakeup_timer(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
     (void)arg;
 }
 
-/* The sockets of ssh and the trial token of a local node are in a temporary directory. */
-static enum baton_err own_folder(struct context *context, struct baton_error *error)
+/* Creates a temporary state directory, for ssh's sockets and for a test write of a fencing
+ * token. */
+static enum baton_err use_temp_state_directory(struct context *context, struct baton_error *error)
 {
-    snprintf(context->folder, sizeof context->folder, "/tmp/baton-look-XXXXXX");
-    if (mkdtemp(context->folder) == NULL) {
-        context->folder[0] = '\0';
-        return baton_fail(error, BATON_IO, "can't make a folder in /tmp: %s", strerror(errno));
+    snprintf(context->temp_dir, sizeof context->temp_dir, "/tmp/baton-temp-XXXXXX");
+    if (mkdtemp(context->temp_dir) == NULL) {
+        context->temp_dir[0] = '\0';
+        return baton_fail(error, BATON_IO, "can't create a directory in /tmp: %s", strerror(errno));
     }
     context->state = context->config->state_directory;
-    context->config->state_directory = strdup(context->folder);
+    context->config->state_directory = config_copy_text(context->config, context->temp_dir);
     context->config->log_to = CONFIG_LOG_STDERR;
     context->config->log_level = WORLD_ALERT;
     return BATON_OK;
 }
 
-static enum baton_err make_world(struct context *context, struct baton_error *error)
+static enum baton_err create_event_loop_and_io(struct context *context, struct baton_error *error)
 {
     struct live_setup live = {
-        .config = context->config, .state_directory = context->state, .patient = true};
+        .config = context->config, .state_directory = context->state, .no_cpu_limit = true};
     struct timeval tick = {0, TICK_US};
     enum baton_err err;
 
     context->base = live.base = event_base_new();
     if (context->base == NULL) {
-        return baton_fail(error, BATON_IO, "can't make the event loop");
+        return baton_fail(error, BATON_IO, "can't create the event loop");
     }
     err = live_new(&live, &context->world, error);
     if (err != BATON_OK) {
@@ -67,9 +66,9 @@ static enum baton_err make_world(struct context *context, struct baton_error *er
     }
     world_proxy_init(&context->front, context->world);
     context->world = &context->front.world;
-    context->signals[0] = evsignal_new(context->base, SIGINT, on_signal, context);
-    context->signals[1] = evsignal_new(context->base, SIGTERM, on_signal, context);
-    context->tick = event_new(context->base, -1, EV_PERSIST, on_tick, context);
+    context->signals[0] = evsignal_new(context->base, SIGINT, on_termination_signal, context);
+    context->signals[1] = evsignal_new(context->base, SIGTERM, on_termination_signal, context);
+    context->tick = event_new(context->base, -1, EV_PERSIST, on_wakeup_timer, context);
     event_add(context->tick, &tick);
     if (event_add(context->signals[0], NULL) != 0 || event_add(context->signals[1], NULL) != 0) {
         return baton_fail(error, BATON_IO, "can't listen for signals: %s", strerror(errno));
@@ -77,28 +76,26 @@ static enum baton_err make_world(struct context *context, struct baton_error *er
     return BATON_OK;
 }
 
-void context_turn(struct context *context)
+void context_run_loop_once(struct context *context)
 {
     event_base_loop(context->base, EVLOOP_ONCE);
 }
 
-/* ---- Groups ------------------------------------------------------------------------------ */
-
-/* The policy looks at a group in which nothing is known yet. */
-static void make_state(struct context *context, struct context_group *group)
+/* Creates an empty state for the failover group, because its Lua policy reads that state. */
+static void create_group_state(struct context *context, struct context_group *group)
 {
     struct group_setup setup = {
-        .site = policy_of_site(group->policy),
+        .site = policy_get_site_config(group->policy),
         .rules = &policy_table(group->policy)->rules,
         .memory = {.owner = GROUP_NOBODY},
         .now_ms = world_now_ms(context->world),
     };
 
     group->state = group_new(&setup);
-    policy_bind(group->policy, group->state);
+    policy_bind_group(group->policy, group->state);
 }
 
-static enum baton_err add_group(
+static enum baton_err load_group_policy(
     struct context *context, const struct config_group *config, struct baton_error *error)
 {
     struct context_group *group = &context->group[context->n_groups++];
@@ -106,15 +103,15 @@ static enum baton_err add_group(
 
     group->config = config;
     group->self = context->config->peers != NULL ? config->self : GROUP_NOBODY;
-    err =
-        loader_group(context->config, config, context->world, &group->site, &group->policy, error);
+    err = loader_load_group_policy(
+        context->config, config, context->world, &group->site, &group->policy, error);
     if (err == BATON_OK) {
-        make_state(context, group);
+        create_group_state(context, group);
     }
     return err;
 }
 
-static enum baton_err add_groups(
+static enum baton_err load_group_policies(
     struct context *context, const char *name, struct baton_error *error)
 {
     const struct config *config = context->config;
@@ -125,8 +122,9 @@ static enum baton_err add_groups(
     for (i = 0; i < config->n_groups && err == BATON_OK; i++) {
         const struct config_group *group = &config->group[i];
 
-        if (name != NULL ? strcmp(group->name, name) == 0 : config_is_ours(config, group)) {
-            err = add_group(context, group, error);
+        if (name != NULL ? strcmp(group->name, name) == 0
+                         : config_is_group_managed(config, group)) {
+            err = load_group_policy(context, group, error);
         }
     }
     if (err == BATON_OK && context->n_groups == 0) {
@@ -134,53 +132,59 @@ static enum baton_err add_groups(
                    ? baton_fail(
                          error, BATON_NOT_FOUND, "%s: there is no group %s", config->file, name)
                    : baton_fail(
-                         error, BATON_NOT_FOUND, "%s: none of its groups is enabled here",
+                         error, BATON_NOT_FOUND, "%s: no group in it is enabled on this machine",
                          config->file);
     }
     return err;
 }
-
-/* ---- Life -------------------------------------------------------------------------------- */
 
 static enum baton_err read_config(
     struct context *context, const char *file, struct baton_error *error)
 {
     enum baton_err err = config_load(file, &context->config, error);
 
-    if (err == BATON_OK && context->config->peers != NULL) { /* then it is to be one of the nodes */
+    /* If batond runs on every node (peer mode), reload the configuration as the local node. */
+    if (err == BATON_OK && context->config->peers != NULL) {
         config_free(context->config);
         context->config = NULL;
-        err = config_load_as(file, NULL, &context->config, error);
+        err = config_load_for_daemon(file, NULL, &context->config, error);
     }
     return err;
 }
 
-void context_name_user(struct config *config)
+char *context_lookup_user_name(uid_t uid)
 {
     char buffer[4096];
-    struct passwd entry, *owner = NULL;
+    struct passwd entry, *found = NULL;
+
+    return getpwuid_r(uid, &entry, buffer, sizeof buffer, &found) == 0 && found != NULL
+               ? strdup(entry.pw_name)
+               : NULL;
+}
+
+void context_infer_daemon_user(struct config *config)
+{
     struct stat state;
 
     if (config->user == NULL && geteuid() == 0 && stat(config->state_directory, &state) == 0 &&
-        state.st_uid != 0 && getpwuid_r(state.st_uid, &entry, buffer, sizeof buffer, &owner) == 0 &&
-        owner != NULL) {
-        config->user = strdup(entry.pw_name);
+        state.st_uid != 0) {
+        config->user = config_take_string_ownership(config, context_lookup_user_name(state.st_uid));
     }
 }
 
-enum baton_err context_open_world(
+enum baton_err context_open_without_policies(
     struct context *context, const char *file, struct baton_error *error)
 {
     enum baton_err err;
 
     memset(context, 0, sizeof *context);
-    err = read_config(context, file != NULL ? file : CONTEXT_CONFIG, error);
+    err = read_config(context, file != NULL ? file : CONFIG_DEFAULT, error);
     if (err == BATON_OK) {
-        context_name_user(context->config);
-        err = own_folder(context, error);
+        context_infer_daemon_user(context->config);
+        err = use_temp_state_directory(context, error);
     }
     if (err == BATON_OK) {
-        err = make_world(context, error);
+        err = create_event_loop_and_io(context, error);
     }
     return err;
 }
@@ -188,12 +192,13 @@ enum baton_err context_open_world(
 enum baton_err context_open(
     struct context *context, const char *file, const char *name, struct baton_error *error)
 {
-    enum baton_err err = context_open_world(context, file, error);
+    enum baton_err err = context_open_without_policies(context, file, error);
 
-    return err == BATON_OK ? add_groups(context, name, error) : err;
+    return err == BATON_OK ? load_group_policies(context, name, error) : err;
 }
 
-static int remove_entry(const char *path, const struct stat *info, int type, struct FTW *place)
+static int remove_file_or_directory(
+    const char *path, const struct stat *info, int type, struct FTW *place)
 {
     (void)info;
     (void)type;
@@ -221,34 +226,16 @@ void context_close(struct context *context)
     if (context->base != NULL) {
         event_base_free(context->base);
     }
-    if (context->folder[0] != '\0') {
-        nftw(context->folder, remove_entry, 4, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    if (context->temp_dir[0] != '\0') {
+        nftw(context->temp_dir, remove_file_or_directory, 4, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
     }
     config_free(context->config);
     free(context->group);
-    free(context->state);
 }
 
-/* ---- What batond says -------------------------------------------------------------------- */
-
-json_t *context_status(const struct args *asked, const struct config *config, uid_t *uid)
+json_t *context_fetch_status(const struct args *args, const struct config *config, uid_t *uid)
 {
-    struct args args = *asked;
-    struct client *client;
-    json_t *answer;
-    bool gone;
+    bool chosen = strcmp(args->socket, SOCKET_DEFAULT) != 0; /* the user chose another socket */
 
-    if (strcmp(args.socket, SOCKET_DEFAULT) == 0) { /* nobody named another */
-        args.socket = config->control_socket;
-    }
-    client = client_listens(args.socket) ? client_open(&args) : NULL;
-    if (client == NULL) {
-        return NULL;
-    }
-    if (uid != NULL) {
-        *uid = client_uid(client);
-    }
-    answer = client_say(client, client_status(NULL), STATUS_MS, &gone);
-    client_close(client);
-    return answer;
+    return client_try_fetch_status(chosen ? args->socket : config->control_socket, STATUS_MS, uid);
 }

@@ -1,4 +1,4 @@
-/* Arguments, help, and the choice of a command. */
+/* Parses the command line, prints help, and runs the selected command. */
 #include "api/status/verdict.h"
 #include "commands.h"
 #include "engine/group/rules.h"
@@ -13,13 +13,13 @@
 
 #define USAGE_MAX 512
 
-bool command_of_group(const struct command *command)
+bool command_has_group_arg(const struct command *command)
 {
     return strncmp(command->arguments + strspn(command->arguments, "["), "GROUP", 5) == 0;
 }
 
-/* Is it a command's name, or the first of its two words? */
-static bool begins(const struct command *command, const char *word)
+/* Returns whether `word` is the command's name, or the first word of that name. */
+static bool command_name_starts_with(const struct command *command, const char *word)
 {
     size_t len = strlen(word);
 
@@ -27,8 +27,8 @@ static bool begins(const struct command *command, const char *word)
            (command->name[len] == ' ' || command->name[len] == '\0');
 }
 
-/* Of all commands, or of those that begin with this word. */
-static void print_usage(FILE *out, const char *word)
+/* Lists the commands whose name begins with `word`, or all commands if `word` is NULL. */
+static void print_usage_and_commands(FILE *out, const char *word)
 {
     size_t i;
 
@@ -36,16 +36,16 @@ static void print_usage(FILE *out, const char *word)
         out, "usage: %s %s%s [ARGUMENTS]\n\n", commands_program, word != NULL ? word : "COMMAND",
         word != NULL ? " COMMAND" : "");
     for (i = 0; i < n_commands; i++) {
-        if (word == NULL || begins(&commands[i], word)) {
+        if (word == NULL || command_name_starts_with(&commands[i], word)) {
             fprintf(out, "  %-12s  %s\n", commands[i].name, commands[i].about);
         }
     }
     fputs("\nOptions of every command:\n", out);
     options_print_help(out, NULL);
-    fputs("Exit codes: 0 done, 1 refused or not true, 2 usage, 3 can't reach batond.\n", out);
+    fputs("Exit codes: 0 done, 1 refused or failed, 2 usage, 3 can't reach batond.\n", out);
 }
 
-static void print_help(const struct command *command)
+static void print_command_help(const struct command *command)
 {
     struct wrap fold;
     FILE *out = wrap_open(&fold);
@@ -53,9 +53,8 @@ static void print_help(const struct command *command)
 
     options_format_usage(command->name, command->arguments, usage, sizeof usage);
     fprintf(
-        out, "usage: baton %s %s\n\n%c%s%s\n\n", command->name, usage,
-        command->about[0] - 'a' + 'A', command->about + 1,
-        command->about[strlen(command->about) - 1] == '?' ? "" : ".");
+        out, "usage: baton %s %s\n\n%c%s.\n\n", command->name, usage, command->about[0] - 'a' + 'A',
+        command->about + 1);
     if (command->description != NULL) {
         fprintf(out, "%s\n", command->description);
     }
@@ -66,8 +65,8 @@ static void print_help(const struct command *command)
     wrap_close(&fold);
 }
 
-/* What nobody could read was not done for whoever asked. A reader that has left has had enough. */
-static bool all_is_said(const struct args *args)
+/* Flushes stdout and reports a write error, except EPIPE (the reader wants no more output). */
+static bool flush_stdout(const struct args *args)
 {
     errno = 0;
     if ((fflush(stdout) == 0 && ferror(stdout) == 0) || errno == EPIPE) {
@@ -79,7 +78,8 @@ static bool all_is_said(const struct args *args)
     return false;
 }
 
-static int misused(const struct args *args, const struct command *command, const char *what)
+static int report_usage_error(
+    const struct args *args, const struct command *command, const char *what)
 {
     char usage[USAGE_MAX];
 
@@ -98,49 +98,45 @@ static const struct command *find_command(int argc, char **argv, int *used)
         snprintf(two, sizeof two, "%.30s %.30s", argv[1], argv[2]);
     }
     for (i = 0; i < n_commands; i++) {
-        if (strcmp(argv[1], commands[i].name) == 0) {
-            *used = 1;
-            return &commands[i];
-        }
-        if (strcmp(two, commands[i].name) == 0) {
-            *used = 2;
+        if (strcmp(argv[1], commands[i].name) == 0 || strcmp(two, commands[i].name) == 0) {
+            *used = strcmp(argv[1], commands[i].name) == 0 ? 1 : 2;
             return &commands[i];
         }
     }
     return NULL;
 }
 
-/* True where the arguments are good; else `*code` is the exit code and all is said. */
-static bool read_args(
+/* Returns true if the command can run; otherwise prints the error or the help, and sets `*code`. */
+static bool parse_arguments(
     const struct command *command, int argc, char **argv, struct args *args, int *code)
 {
     char what[192];
 
     if (!options_parse(command->name, argc, argv, args, what, sizeof what)) {
-        *code = misused(args, command, what);
+        *code = report_usage_error(args, command, what);
         return false;
     }
     if (args->help) {
-        print_help(command);
+        print_command_help(command);
         *code = BATON_DONE;
         return false;
     }
-    args->of_group = command_of_group(command);
-    if (args->n_words + args->of_group < command->words_min || args->n_words > command->words_max) {
+    args->has_group = command_has_group_arg(command);
+    if (args->n_args + args->has_group < command->min_args || args->n_args > command->max_args) {
         snprintf(
             what, sizeof what, "baton %s: too %s arguments", command->name,
-            args->n_words < command->words_min ? "few" : "many");
-        *code = misused(args, command, what);
+            args->n_args < command->min_args ? "few" : "many");
+        *code = report_usage_error(args, command, what);
         return false;
     }
     return true;
 }
 
-static void command_prepare(struct args *args)
+static void init_locale_and_socket_path(struct args *args)
 {
     setlocale(LC_ALL, "");
     if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
-        setlocale(LC_CTYPE, "C.UTF-8"); /* what batond says is UTF-8 */
+        setlocale(LC_CTYPE, "C.UTF-8"); /* batond's responses are UTF-8 */
     }
     signal(SIGPIPE, SIG_DFL);
     args->socket = getenv("BATON_SOCKET");
@@ -149,8 +145,8 @@ static void command_prepare(struct args *args)
     }
 }
 
-/* Options may stand anywhere: the first word from argv[to] on that is no option is put there. */
-static void bring_forward(int argc, char **argv, int to)
+/* Moves the next non-option argument to argv[to], so that options may precede the command name. */
+static void move_next_nonoption_to_index(int argc, char **argv, int to)
 {
     int at = to;
 
@@ -165,8 +161,8 @@ static void bring_forward(int argc, char **argv, int to)
     }
 }
 
-/* Asks batond for its group, if it has only one. `name` has room for GROUP_NAME_MAX bytes. */
-static int find_only_group(const struct command *command, const struct args *args, char *name)
+/* Fetches the name of batond's only group (up to GROUP_NAME_MAX bytes). Returns the exit code. */
+static int fetch_sole_group_name(const struct command *command, const struct args *args, char *name)
 {
     json_t *answer;
     const json_t *groups, *group;
@@ -174,7 +170,7 @@ static int find_only_group(const struct command *command, const struct args *arg
     int code, count;
     size_t i;
 
-    answer = client_ask(args, client_status(NULL), &code);
+    answer = client_call(args, client_new_status_request(NULL), &code);
     if (answer == NULL) {
         return code;
     }
@@ -192,33 +188,35 @@ static int find_only_group(const struct command *command, const struct args *arg
     }
     json_decref(answer);
     if (count != 1 || name[0] == '\0') {
-        return misused(
-            args, command, what[0] != '\0' ? what : "name the group: this batond has none");
+        return report_usage_error(
+            args, command,
+            what[0] != '\0' ? what : "no group was named, and batond has no group to default to");
     }
-    if (args->n_words > 0 && strcmp(args->word[0], name) == 0) {
-        return misused(args, command, "an argument is missing after the group");
+    if (args->n_args > 0 && strcmp(args->arg[0], name) == 0) {
+        return report_usage_error(args, command, "an argument is missing after the group");
     }
     return BATON_DONE;
 }
 
-/* With one group its name may be left out. Commands that read the configuration look there. */
+/* Runs the command, filling in an omitted group name if batond has only one group. Commands that
+ * read the configuration find the group themselves. */
 static int run_command(const struct command *command, struct args *args)
 {
-    char name[GROUP_NAME_MAX], *words[2] = {name, args->n_words > 0 ? args->word[0] : NULL};
+    char name[GROUP_NAME_MAX], *words[2] = {name, args->n_args > 0 ? args->arg[0] : NULL};
     struct args named = *args;
     int code;
 
-    if (args->n_words >= command->words_min || options_find(command->name, "config") != NULL) {
+    if (args->n_args >= command->min_args || options_find(command->name, "config") != NULL) {
         return command->run(args);
     }
-    code = find_only_group(command, args, name);
-    named.word = words;
-    named.n_words++;
+    code = fetch_sole_group_name(command, args, name);
+    named.arg = words;
+    named.n_args++;
     return code == BATON_DONE ? command->run(&named) : code;
 }
 
-/* Errors are JSON then, too, from the first on. */
-static bool wants_json(int argc, char **argv)
+/* Searches for --json before the options are parsed, so that usage errors are JSON too. */
+static bool has_json_option(int argc, char **argv)
 {
     int i;
 
@@ -230,8 +228,8 @@ static bool wants_json(int argc, char **argv)
     return false;
 }
 
-/* "help status" is "status --help". */
-static void turn_help(int argc, char **argv)
+/* Rewrites "help status" as "status --help". */
+static void convert_help_command_to_option(int argc, char **argv)
 {
     static char option[] = "--help";
 
@@ -241,22 +239,22 @@ static void turn_help(int argc, char **argv)
     }
 }
 
-static bool asks_help(const char *word)
+static bool is_help_argument(const char *word)
 {
     return strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0 || strcmp(word, "help") == 0;
 }
 
-static int help(const char *word)
+static int print_command_list(const char *word)
 {
     struct wrap fold;
 
-    print_usage(wrap_open(&fold), word);
+    print_usage_and_commands(wrap_open(&fold), word);
     wrap_close(&fold);
     return BATON_DONE;
 }
 
-/* "token" alone, or what no command is called. */
-static int no_command(const struct args *args, int argc, char **argv)
+/* Reports an unknown command, or an incomplete one such as "token" alone. */
+static int report_unknown_command(const struct args *args, int argc, char **argv)
 {
     const char *second = argc > 2 && argv[2][0] != '-' ? argv[2] : "", *meant;
     bool known = false;
@@ -264,18 +262,18 @@ static int no_command(const struct args *args, int argc, char **argv)
     size_t i;
 
     for (i = 0; i < n_commands; i++) {
-        known = known || begins(&commands[i], argv[1]);
+        known = known || command_name_starts_with(&commands[i], argv[1]);
     }
-    if (known && argc > 2 && asks_help(argv[2])) {
-        return help(argv[1]);
+    if (known && argc > 2 && is_help_argument(argv[2])) {
+        return print_command_list(argv[1]);
     }
     if (known && second[0] == '\0' && !args->json) {
-        print_usage(stderr, argv[1]);
+        print_usage_and_commands(stderr, argv[1]);
         return BATON_USAGE;
     }
     snprintf(typed, sizeof typed, "%.30s%s%.30s", argv[1], second[0] != '\0' ? " " : "", second);
-    meant = command_nearest(typed);
-    meant = meant != NULL ? meant : command_nearest(argv[1]);
+    meant = command_find_similar(typed);
+    meant = meant != NULL ? meant : command_find_similar(argv[1]);
     if (meant != NULL) {
         return print_error(
             args, BATON_USAGE, "usage", "there is no command \"%s\"; did you mean: baton %s",
@@ -292,36 +290,36 @@ int main(int argc, char **argv)
     struct args args = {.argv = argv, .seed = 1, .faults = 2, .seeds = 1000};
     int used = 0, code = BATON_USAGE;
 
-    command_prepare(&args);
-    if (argc > 1 && strcmp(argv[1], "complete") == 0) { /* for the shells; not among the commands */
+    init_locale_and_socket_path(&args);
+    if (argc > 1 && strcmp(argv[1], "complete") == 0) { /* a hidden command for the shells */
         return command_complete(&args, argc - 2, argv + 2);
     }
-    bring_forward(argc, argv, 1);
-    bring_forward(argc, argv, 2);
-    turn_help(argc, argv);
-    args.json = wants_json(argc, argv);
-    if (argc > 1 && asks_help(argv[1])) {
-        return help(NULL);
+    move_next_nonoption_to_index(argc, argv, 1);
+    move_next_nonoption_to_index(argc, argv, 2);
+    convert_help_command_to_option(argc, argv);
+    args.json = has_json_option(argc, argv);
+    if (argc > 1 && is_help_argument(argv[1])) {
+        return print_command_list(NULL);
     }
     if (argc > 1 && strcmp(argv[1], "--version") == 0) {
         printf("%s %s\n", commands_program, BATON_VERSION);
         return BATON_DONE;
     }
     if (argc < 2 || argv[1][0] == '-') {
-        print_usage(stderr, NULL);
+        print_usage_and_commands(stderr, NULL);
         return BATON_USAGE;
     }
     command = find_command(argc, argv, &used);
     if (command == NULL) {
-        return no_command(&args, argc, argv);
+        return report_unknown_command(&args, argc, argv);
     }
     if (strcmp(command->name, "policy check") == 0) {
-        args.faults = 1; /* the short exploration */
+        args.faults = 1; /* by default, simulate one fault at a time */
     }
-    if (!read_args(command, argc - used, argv + used, &args, &code)) {
-        /* 2 would be "critical" to who calls it. */
+    if (!parse_arguments(command, argc - used, argv + used, &args, &code)) {
+        /* A usage error of `baton check` must not exit with 2, which means "critical" to Nagios. */
         return strcmp(command->name, "check") == 0 && code == BATON_USAGE ? VERDICT_UNKNOWN : code;
     }
     code = run_command(command, &args);
-    return all_is_said(&args) || code != BATON_DONE ? code : BATON_NO;
+    return flush_stdout(&args) || code != BATON_DONE ? code : BATON_NO;
 }

@@ -1,33 +1,33 @@
-/* The rows that the command tables of baton and baton-migrate share. */
+/* The subcommand definitions that the programs baton and baton-migrate share. */
 #ifndef BATON_CLI_MIGRATE_COMMANDS_H
 #define BATON_CLI_MIGRATE_COMMANDS_H
 
 #include "commands.h"
 
 #define SETUP_DESCRIPTION                                                                          \
-    "Needs no batond, and refuses while one controls the group and is not paused.\n"               \
+    "Needs no batond. Refused while batond controls the group, unless it is paused.\n"             \
     "The policy defines the steps. Each finished step is recorded, so a run that was\n"            \
     "stopped can be continued. Exits with 1 if a step fails, or if it waits for a\n"               \
     "person and there is no terminal.\n"
 
-#define COMMAND_INIT                                                                               \
+#define COMMAND_INIT(run)                                                                          \
     {"init",                                                                                       \
      "[GROUP]",                                                                                    \
      1,                                                                                            \
      1,                                                                                            \
-     command_init,                                                                                 \
+     run,                                                                                          \
      "prepare the servers of a fresh installation, step by step",                                  \
      SETUP_DESCRIPTION,                                                                            \
      "  baton init mail --dry-run\n"                                                               \
      "  baton init mail\n"}
 
-#define COMMAND_MIGRATE                                                                            \
+#define COMMAND_MIGRATE(run)                                                                       \
     {"migrate",                                                                                    \
      "[GROUP]",                                                                                    \
      1,                                                                                            \
      1,                                                                                            \
-     command_migrate,                                                                              \
-     "bring an existing installation onto the share, step by step",                                \
+     run,                                                                                          \
+     "move an existing service's data to the share, step by step",                                 \
      SETUP_DESCRIPTION                                                                             \
      "\n"                                                                                          \
      "No copy deletes anything: files that it replaced, or took off the share because\n"           \
@@ -36,12 +36,12 @@
      "  baton migrate mail --config /etc/baton/baton.xml\n"                                        \
      "  baton migrate mail --undo\n"}
 
-#define COMMAND_REWRITE                                                                            \
+#define COMMAND_REWRITE(run)                                                                       \
     {"rewrite",                                                                                    \
      "FILE OLD... --to NEW [--dry-run] | FILE --undo",                                             \
      1,                                                                                            \
      17,                                                                                           \
-     command_rewrite,                                                                              \
+     run,                                                                                          \
      "replace old paths with a new one, in one XML or JSON file",                                  \
      "Matches whole path components in XML text, attributes and JSON strings, with\n"              \
      "either slash, ignoring case. The rest of the file is unchanged. The new file is\n"           \

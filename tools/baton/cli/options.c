@@ -12,132 +12,135 @@
 #define NUMBER(member, word, min, max)                                                             \
     {OPTION_NUMBER, word, offsetof(struct args, member), min, max}
 #define WEEK_S    (7 * 24 * 3600)
-#define FIRST_ROW 256 /* what getopt_long returns for the first row: no character */
+#define FIRST_ROW 256 /* getopt_long's code for the first option; above all characters */
 
 const struct option_row option_rows[] = {
     {"status", "watch", FLAG(watch),
-     "keep showing changes: redrawn on a terminal ('q' leaves),\n"
+     "keep showing changes: redrawn on a terminal ('q' quits),\n"
      "one line for each event in a pipe"},
-    {"failover", "to", TEXT(to, "NODE"), "the target (default: the best healthy node)"},
-    {"drill", "at", TEXT(at, "TIME"), "03:00, +2h or 2026-11-24T03:00:00Z; kept over a restart"},
+    {"failover", "to", TEXT(to, "NODE"), "the node to move to (default: the best healthy node)"},
+    {"drill", "at", TEXT(at, "TIME"), "03:00, +2h or 2026-11-24T03:00:00Z; survives a restart"},
     {"drill", "cancel", FLAG(cancel), "cancel the planned drill"},
     {"drill", "fence", FLAG(test_fence), "test the fence: the active node is RESET, not stopped"},
     {"drill", "yes", FLAG(yes), "with --fence: accept the reset without being asked"},
     {"failover,failback,drill", "wait", FLAG(wait), "wait until it is done, and show each step"},
-    {"failover", "force", FLAG(force), "also to a node that is unhealthy; needs --reason"},
-    {"failover,failback,drill,resume", "reason", TEXT(reason, "TEXT"), "why"},
-    {"pause", "reason", TEXT(reason, "TEXT"), "shown in the status until somebody resumes"},
-    {"confirm-stopped", "reason", TEXT(reason, "TEXT"), "how you know"},
-    {"maintenance", "reason", TEXT(reason, "TEXT"), "shown in the status until it ends"},
+    {"failover", "force", FLAG(force), "move even to an unhealthy node; needs --reason"},
+    {"failover,failback,drill,resume", "reason", TEXT(reason, "TEXT"), "recorded in the history"},
+    {"pause", "reason", TEXT(reason, "TEXT"), "why the group is paused; shown in baton status"},
+    {"confirm-stopped", "reason", TEXT(reason, "TEXT"), "how you know that the node is stopped"},
+    {"maintenance", "reason", TEXT(reason, "TEXT"),
+     "reason for the maintenance; shown in baton status"},
     {"maintenance", "until", TEXT(until, "TIME"),
-     "it ends by itself then: 2h, 03:00 or 2026-11-24T03:00:00Z.\n"
+     "end automatically at TIME: 2h, 03:00 or 2026-11-24T03:00:00Z.\n"
      "Give it again to change the end. Without an end, Baton\n"
      "reminds you after 4 h and then once a day"},
     {"maintenance", "end", FLAG(end), "end the maintenance"},
-    {"alert", "node", TEXT(node, "NODE"), "which server; without it: the service"},
+    {"alert", "node", TEXT(node, "NODE"), "the affected server (default: the service)"},
     {"alert", "reason", TEXT(reason, "TEXT"), "the alarm's text"},
 
-    {"history", "since", TEXT(since, "TIME"), "30m, 2h, 3d ago, or 2026-11-24T21:59:00Z"},
-    {"history", "until", TEXT(until, "TIME"), "a time, as for --since"},
-    {"history", "node", TEXT(node, "NODE"), "only rows about this server"},
+    {"history", "since", TEXT(since, "TIME"),
+     "start time: 30m, 2h, 3d ago or 2026-11-24T21:59:00Z"},
+    {"history", "until", TEXT(until, "TIME"), "end time, written as for --since"},
+    {"history", "node", TEXT(node, "NODE"), "show only events about this server"},
     {"history", "kind", TEXT(kind, "KIND"),
-     "of rows, like grant or hold, or of moves, like failover;\n"
-     "several with commas between"},
+     "only rows of these kinds, such as grant or\n"
+     "failover; separate several with commas"},
     {"history", "search", TEXT(search, "TEXT"), "only rows that contain TEXT, ignoring case"},
-    {"history", "observations", FLAG(observations), "what the probes saw, too"},
-    {"history", "probe", TEXT(probe, "PROBE"), "what this probe saw, and nothing else"},
+    {"history", "observations", FLAG(observations), "also show the results of probes"},
+    {"history", "probe", TEXT(probe, "PROBE"), "show only the results of this probe"},
     {"history", "limit", NUMBER(limit, "N", 1, 5000),
-     "at most the N newest rows; 100 without it,\n"
-     "5000 with --since or --until"},
-    {"history", "format", TEXT(format, "text|csv"), "csv is for a spreadsheet"},
+     "at most the N newest rows (default: 100;\n"
+     "5000 with --since or --until)"},
+    {"history", "format", TEXT(format, "text|csv"), "output format; csv is for a spreadsheet"},
     {"history", "follow", FLAG(follow), "keep showing new rows as they come"},
-    {"history", "journal", TEXT(journal, "FILE"), "read this journal.db itself, without batond"},
+    {"history", "journal", TEXT(journal, "FILE"), "read this journal.db directly, without batond"},
     {"check", "format", TEXT(format, "nagios|prtg|json"),
      "nagios: one line with performance data (default)\n"
      "prtg: for SSH Script Advanced, HTTP Data Advanced\n"
      "json: level, text and advice of each group"},
     {"fsm", "decisions", FLAG(decisions), "print the decision table: what a group does next"},
-    {"fsm", "format", TEXT(format, "text|dot|svg"),
-     "dot is a graph for Graphviz, which also draws svg"},
+    {"fsm", "format", TEXT(format, "text|dot|svg"), "output format; dot and svg are for Graphviz"},
 
     {"policy check",
      "set",
      {OPTION_SETTING, "NAME=VALUE", 0, 0, 0},
-     "as <set> in the configuration would; can be repeated"},
+     "set a policy setting, like <set>; can be repeated"},
     {"policy check", "config", TEXT(config, "FILE"),
-     "for the nodes, addresses and settings of this configuration"},
+     "use this configuration's nodes, addresses and settings"},
     {"policy check", "group", TEXT(group, "GROUP"),
-     "the group (default: the one that names the policy)"},
+     "group to check (default: the one using the policy)"},
     {"policy check", "faults", NUMBER(faults, "N", 1, 4),
-     "simulate up to N faults at once, 1 to 4 (1)"},
+     "simulate up to N faults at once, 1 to 4 (default: 1)"},
     {"policy check", "time", NUMBER(time_s, "SECONDS", 1, WEEK_S),
-     "time limit of the simulation (60)"},
-    {"policy check", "out", TEXT(out, "FILE"), "write the scenario of what it found"},
+     "time limit of the simulation (default: 60)"},
+    {"policy check", "out", TEXT(out, "FILE"), "write the failing scenario, if any, to FILE"},
     {"policy check", "strict", FLAG(strict), "exit with 1 if there are warnings"},
     {"simulate,explore,hooks test", "group", TEXT(group, "GROUP"),
      "the group (default: the first in the configuration)"},
     {"simulate", "seed", NUMBER(seed, "N", 0, INT64_MAX),
-     "for what is random in the simulated world (1)"},
-    {"simulate", "all", FLAG(all), "also the questions and probes whose answers stay the same"},
-    {"simulate", "junit", TEXT(junit, "FILE"), "the verdicts as JUnit XML"},
-    {"simulate", "html", TEXT(html, "FILE"), "one page with the timeline drawn"},
-    {"explore", "faults", NUMBER(faults, "N", 1, 4), "up to N faults at once, 1 to 4 (2)"},
+     "random seed of the simulation (default: 1)"},
+    {"simulate", "all", FLAG(all), "also show status checks and probes with unchanged results"},
+    {"simulate", "junit", TEXT(junit, "FILE"), "write the results as JUnit XML"},
+    {"simulate", "html", TEXT(html, "FILE"), "write an HTML page with the timeline"},
+    {"explore", "faults", NUMBER(faults, "N", 1, 4), "up to N faults at once, 1 to 4 (default: 2)"},
     {"explore", "depth", NUMBER(depth, "N", 1, 10000),
-     "try faults at N decisions of each run (64)"},
-    {"explore", "seeds", NUMBER(seeds, "N", 0, INT64_MAX), "then N random runs (1000)"},
-    {"explore", "seed", NUMBER(seed, "N", 0, INT64_MAX), "seed of the first random run (1)"},
-    {"explore", "jobs", NUMBER(jobs, "N", 1, 256), "processes (default: one for each core)"},
-    {"explore", "time", NUMBER(time_s, "SECONDS", 1, WEEK_S), "time limit"},
-    {"explore", "out", TEXT(out, "FILE"), "where the scenario goes (failure.lua)"},
+     "try faults at N points in each run (default: 64)"},
+    {"explore", "seeds", NUMBER(seeds, "N", 0, INT64_MAX), "add N random runs (default: 1000)"},
+    {"explore", "seed", NUMBER(seed, "N", 0, INT64_MAX), "first random seed (default: 1)"},
+    {"explore", "jobs", NUMBER(jobs, "N", 1, 256), "run N processes (default: one per core)"},
+    {"explore", "time", NUMBER(time_s, "SECONDS", 1, WEEK_S),
+     "time limit of the search for failing scenarios"},
+    {"explore", "out", TEXT(out, "FILE"), "file for the failing scenario (default: failure.lua)"},
     {"explore", "verbose", FLAG(verbose), "print statistics after the result"},
-    {"policy check,simulate,explore", "lua", TEXT(lua, "DIRECTORY"), "where `require` looks"},
+    {"policy check,simulate,explore", "lua", TEXT(lua, "DIRECTORY"), "search path of Lua modules"},
     {"preflight,restrict,support,cluster,hooks,hooks test,init,migrate", "config",
      TEXT(config, "FILE"), "batond's configuration (/etc/baton/baton.xml)"},
-    {"hooks test", "really", FLAG(really), "as if it had happened: a fence switches NODE off"},
+    {"hooks test", "really", FLAG(really), "run for real: a fence hook switches NODE off"},
 
-    {"new", "servers", TEXT(servers, "HOST,HOST"), "the servers, the preferred one first"},
-    {"new", "user", TEXT(user, "USER"), "root, a user with sudo, or an administrator"},
-    {"new", "ssh-port", NUMBER(ssh_port, "N", 1, 65535), "of the servers' sshd (22)"},
-    {"new", "winrm-port", NUMBER(winrm_port, "N", 1, 65535), "of Windows servers' WinRM (5985)"},
-    {"new", "host-keys", TEXT(host_keys, "LIST"), "their fingerprints: SHA256:…,SHA256:…"},
-    {"new", "password-file", TEXT(password_file, "FILE"), "its first line is the user's password"},
-    {"new", "shape", TEXT(shape, "share|disk|proxy"), "where the data are, or a proxy's address"},
+    {"new", "servers", TEXT(servers, "HOST,HOST"), "servers for the service, preferred first"},
+    {"new", "user", TEXT(user, "USER"), "server login: root, sudo user or administrator"},
+    {"new", "ssh-port", NUMBER(ssh_port, "N", 1, 65535), "the servers' ssh port (default: 22)"},
+    {"new", "winrm-port", NUMBER(winrm_port, "N", 1, 65535), "the WinRM port (default: 5985)"},
+    {"new", "host-keys", TEXT(host_keys, "LIST"), "host key fingerprints: SHA256:…,SHA256:…"},
+    {"new", "password-file", TEXT(password_file, "FILE"),
+     "file with the password on its first line"},
+    {"new", "shape", TEXT(shape, "share|disk|proxy"),
+     "data on a share, on a disk, or none (proxy)"},
     {"new", "unit", TEXT(unit, "UNIT"), "the systemd unit, or the Windows service"},
     {"new", "port", TEXT(port, "N"), "the TCP port to probe, or none"},
-    {"new", "address", TEXT(address, "IP"), "the floating address for clients, or none"},
-    {"new", "share", TEXT(share, "DIRECTORY"), "the shared directory with the data, or none"},
-    {"new", "share-user", TEXT(share_user, "USER"), "Windows: who may write the share (--user)"},
-    {"new", "share-password-file", TEXT(share_password_file, "FILE"), "the password of that user"},
+    {"new", "address", TEXT(address, "IP"), "floating address for clients, or \"none\""},
+    {"new", "share", TEXT(share, "DIRECTORY"), "shared data directory, or \"none\""},
+    {"new", "share-user", TEXT(share_user, "USER"), "Windows share account (default: --user)"},
+    {"new", "share-password-file", TEXT(share_password_file, "FILE"), "password of --share-user"},
     {"new", "device", TEXT(device, "DEVICE"), "the disk, logical volume or DRBD device"},
-    {"new", "directory", TEXT(directory, "DIRECTORY"), "where that device is mounted"},
-    {"new", "fence", TEXT(fence, "self|arp|none"), "a fence that needs no hardware (none)"},
-    {"new", "take-over", FLAG(take_over), "Baton may take over a service that runs"},
-    {"new", "yes", FLAG(yes), "accept the plan, but not --take-over"},
+    {"new", "directory", TEXT(directory, "DIRECTORY"), "the mount point of --device"},
+    {"new", "fence", TEXT(fence, "self|arp|none"), "a fence without hardware (default: none)"},
+    {"new", "take-over", FLAG(take_over), "let Baton take over a running service"},
+    {"new", "yes", FLAG(yes), "skip confirmation; does not imply --take-over"},
     {"new", "dry-run", FLAG(dry_run), "print the plan, and change nothing"},
-    {"new", "config", TEXT(config, "FILE"), "to write, or to add to (/etc/baton/baton.xml)"},
+    {"new", "config", TEXT(config, "FILE"), "file to write or extend (/etc/baton/baton.xml)"},
     {"certificates", "out", TEXT(out, "DIRECTORY"),
-     "of ca.pem, ca.key and the certificates (/etc/baton)"},
+     "directory of the CA and certificates (default: /etc/baton)"},
     {"token add", "role", TEXT(role, "observer|operator"),
-     "an observer can read, an operator can also act"},
-    {"token add", "expires", TEXT(expires, "TIME"), "90d, 12h, or a date (default: never)"},
+     "observer: read only; operator: also commands"},
+    {"token add", "expires", TEXT(expires, "TIME"), "expiry: 90d, 12h or a date (default: never)"},
 
     {"init,migrate", "dry-run", FLAG(dry_run),
      "print exactly what would change, and change nothing"},
     {"init,migrate", "yes", FLAG(yes), "begin without asking; manual steps still wait for you"},
-    {"init,migrate", "undo", FLAG(undo), "undo the steps, and copy back the data written since"},
-    {"migrate", "clean", FLAG(clean),
-     "remove .baton-replaced, once you are sure nothing is missing"},
-    {"rewrite", "to", TEXT(to, "NEW"), "the path that replaces each OLD"},
+    {"init,migrate", "undo", FLAG(undo), "undo the steps; copy newer data back from the share"},
+    {"migrate", "clean", FLAG(clean), "delete the migration's backup folder, .baton-replaced"},
+    {"rewrite", "to", TEXT(to, "NEW"), "new path that replaces each OLD path in the file"},
     {"rewrite", "dry-run", FLAG(dry_run), "count the paths that would change, and change nothing"},
-    {"rewrite", "undo", FLAG(undo), "put the original back"},
+    {"rewrite", "undo", FLAG(undo), "restore the original file"},
 
-    {NULL, "json", FLAG(json), "print JSON, whose names are stable"},
+    {NULL, "json", FLAG(json), "print JSON with stable key names"},
     {NULL, "socket", TEXT(socket, "PATH"), "default: $BATON_SOCKET, else " SOCKET_DEFAULT},
-    {NULL, "help", FLAG(help), "what it does, with examples"},
+    {NULL, "help", FLAG(help), "describe the command, with examples"},
     {0},
 };
 
-bool options_apply_to(const struct option_row *row, const char *command)
+bool options_is_valid_for_command(const struct option_row *row, const char *command)
 {
     const char *at = row->commands;
 
@@ -155,14 +158,13 @@ bool options_apply_to(const struct option_row *row, const char *command)
 const struct option_row *options_find(const char *command, const char *name)
 {
     for (const struct option_row *row = option_rows; row->name != NULL; row++) {
-        if (strcmp(row->name, name) == 0 && (command == NULL || options_apply_to(row, command))) {
+        if (strcmp(row->name, name) == 0 &&
+            (command == NULL || options_is_valid_for_command(row, command))) {
             return row;
         }
     }
     return NULL;
 }
-
-/* ---- Parsing ------------------------------------------------------------------------------- */
 
 bool options_need_value(const char *word)
 {
@@ -199,7 +201,7 @@ static bool parse_number(const struct option_row *row, int64_t *number, char *wh
     return false;
 }
 
-static bool parse_setting(struct args *args, char *why, size_t why_size)
+static bool parse_set_option(struct args *args, char *why, size_t why_size)
 {
     char *equals = strchr(optarg, '=');
 
@@ -234,7 +236,7 @@ static bool parse_option(
     case OPTION_NUMBER:
         return parse_number(row, member, why, why_size);
     case OPTION_SETTING:
-        return parse_setting(args, why, why_size);
+        return parse_set_option(args, why, why_size);
     }
     return true;
 }
@@ -248,7 +250,7 @@ bool options_parse(
     for (int i = 0; option_rows[i].name != NULL; i++) {
         const struct option_row *row = &option_rows[i], *own = options_find(command, row->name);
 
-        /* Two commands may have an option of one name, and only one of them with a value. */
+        /* Two commands may share an option name, and only one of them may take a value. */
         if ((own != NULL ? own : options_find(NULL, row->name)) == row) {
             names[n++] = (struct option){
                 row->name, row->value.type == OPTION_FLAG ? no_argument : required_argument, NULL,
@@ -260,8 +262,8 @@ bool options_parse(
         if (found == '?' || found == ':') {
             snprintf(
                 why, why_size, "%.80s: %s", argv[optind - 1],
-                found == ':'          ? "its value is missing"
-                : optopt >= FIRST_ROW ? "it takes no value"
+                found == ':'          ? "the option needs a value"
+                : optopt >= FIRST_ROW ? "the option takes no value"
                                       : "there is no such option");
             return false;
         }
@@ -271,20 +273,18 @@ bool options_parse(
             return false;
         }
     }
-    args->n_words = argc - optind;
-    args->word = argv + optind;
+    args->n_args = argc - optind;
+    args->arg = argv + optind;
     return true;
 }
 
-/* ---- Help ---------------------------------------------------------------------------------- */
-
-static bool is_listed(const struct option_row *row, const char *command)
+static bool is_listed_in_help(const struct option_row *row, const char *command)
 {
     return command == NULL ? row->commands == NULL
-                           : row->commands != NULL && options_apply_to(row, command);
+                           : row->commands != NULL && options_is_valid_for_command(row, command);
 }
 
-/* Writes "--to NODE", and returns its length. */
+/* Formats an option as "--to NODE", and returns the length. */
 static int format_option(const struct option_row *row, char *text, size_t size)
 {
     const char *word = row->value.word;
@@ -301,7 +301,7 @@ void options_format_usage(const char *command, const char *synopsis, char *text,
         char option[64];
 
         format_option(row, option, sizeof option);
-        if (is_listed(row, command) && strstr(synopsis, option) == NULL) {
+        if (is_listed_in_help(row, command) && strstr(synopsis, option) == NULL) {
             snprintf(text + len, size - len, "%s[%s]", len > 0 ? " " : "", option);
         }
     }
@@ -314,13 +314,13 @@ void options_print_help(FILE *out, const char *command)
     int width = 0;
 
     for (row = option_rows; row->name != NULL; row++) {
-        int len = is_listed(row, command) ? format_option(row, option, sizeof option) : 0;
+        int len = is_listed_in_help(row, command) ? format_option(row, option, sizeof option) : 0;
 
         width = len > width ? len : width;
     }
     for (row = option_rows; row->name != NULL; row++) {
         format_option(row, option, sizeof option);
-        for (const char *line = row->help; is_listed(row, command) && *line != '\0';) {
+        for (const char *line = row->help; is_listed_in_help(row, command) && *line != '\0';) {
             int len = (int)strcspn(line, "\n");
 
             fprintf(out, "  %-*s  %.*s\n", width, line == row->help ? option : "", len, line);

@@ -1,4 +1,4 @@
-/* The options of all commands, as one table. Parsing, help and completion come from it. */
+/* One table of the options of all commands, which drives parsing, help and completion. */
 #ifndef BATON_CLI_OPTIONS_H
 #define BATON_CLI_OPTIONS_H
 
@@ -11,37 +11,37 @@ enum option_type {
     OPTION_SETTING,  /* adds NAME=VALUE to args.set */
 };
 
-/* An option has several rows if it means different things to different commands. */
+/* One command-line option. An option whose meaning depends on the command has several rows. */
 struct option_row {
-    const char *commands; /* their names, with commas between; NULL: every command */
-    const char *name;     /* without "--" */
+    const char *commands; /* comma-separated command names; NULL: every command */
+    const char *name;     /* option name without "--" */
     struct {
         enum option_type type;
-        const char *word; /* for help and completion: "FILE", "text|csv"; NULL for a flag */
-        size_t offset;    /* in struct args */
-        int64_t min, max; /* of a number */
+        const char *word; /* placeholder in help: "FILE", "text|csv"; NULL for a flag */
+        size_t offset;    /* offset of the member in struct args */
+        int64_t min, max; /* valid range of an OPTION_NUMBER */
     } value;
-    const char *help; /* one line, or several */
+    const char *help; /* help text; may have several lines */
 };
 
-/* Ends with a row whose name is NULL. */
+/* The option table ends with a row whose name is NULL. */
 extern const struct option_row option_rows[];
 
-bool options_apply_to(const struct option_row *row, const char *command);
-/* The row of that option for the command, or with `command` NULL for any. NULL if there is none. */
+bool options_is_valid_for_command(const struct option_row *row, const char *command);
+/* Returns the row of option `name` for `command` (NULL: any command), or NULL if none exists. */
 const struct option_row *options_find(const char *command, const char *name);
 
-/* Is the argument after `word` its value? As for getopt_long, a prefix of the name is enough. */
+/* Returns whether the option `word`, which may be abbreviated, takes the next argument as value. */
 bool options_need_value(const char *word);
 
-/* Reads argv[1] and the following into `args`, and stops at --help. False: `why` says what is
- * wrong. Changes the order of argv, and `args` points into it. */
+/* Parses argv[1] onwards into `args`, and stops at --help. On failure, returns false with a message
+ * in `why`. Reorders argv, and `args` points into it. */
 bool options_parse(
     const char *command, int argc, char **argv, struct args *args, char *why, size_t why_size);
 
-/* Writes `synopsis`, and after it each option of the command that it does not mention. */
+/* Formats a usage line: `synopsis`, then each option of the command that the synopsis omits. */
 void options_format_usage(const char *command, const char *synopsis, char *text, size_t size);
-/* Prints the command's own options, or with NULL those of every command, and an empty line. */
+/* Prints the command's own options (NULL: the options common to all), then an empty line. */
 void options_print_help(FILE *out, const char *command);
 
 #endif

@@ -6,35 +6,35 @@
 #include <time.h>
 #include <unistd.h>
 
-bool print_terminal(void)
+bool stdout_is_tty(void)
 {
     return isatty(STDOUT_FILENO) == 1;
 }
 
-bool print_fancy(void)
+bool ansi_is_enabled(void)
 {
     const char *no = getenv("NO_COLOR"), *term = getenv("TERM");
 
-    return print_terminal() && (no == NULL || no[0] == '\0') &&
+    return stdout_is_tty() && (no == NULL || no[0] == '\0') &&
            (term == NULL || strcmp(term, "dumb") != 0);
 }
 
-const char *print_bold(void)
+const char *ansi_bold(void)
 {
-    return print_fancy() ? "\033[1m" : "";
+    return ansi_is_enabled() ? "\033[1m" : "";
 }
 
-const char *print_dim(void)
+const char *ansi_dim(void)
 {
-    return print_fancy() ? "\033[2m" : "";
+    return ansi_is_enabled() ? "\033[2m" : "";
 }
 
-const char *print_plain(void)
+const char *ansi_reset(void)
 {
-    return print_fancy() ? "\033[0m" : "";
+    return ansi_is_enabled() ? "\033[0m" : "";
 }
 
-const char *print_colour(const char *word)
+const char *ansi_colour_for_status(const char *word)
 {
     static const struct {
         const char *word, *sequence;
@@ -48,7 +48,7 @@ const char *print_colour(const char *word)
     };
     size_t i;
 
-    for (i = 0; print_fancy() && i < sizeof colours / sizeof colours[0]; i++) {
+    for (i = 0; ansi_is_enabled() && i < sizeof colours / sizeof colours[0]; i++) {
         if (strcmp(colours[i].word, word) == 0) {
             return colours[i].sequence;
         }
@@ -56,7 +56,7 @@ const char *print_colour(const char *word)
     return "";
 }
 
-const char *print_time(int64_t wall_ms, bool with_ms, char *text, size_t size)
+const char *format_wall_time(int64_t wall_ms, bool with_ms, char *text, size_t size)
 {
     time_t seconds = (time_t)(wall_ms / 1000);
     struct tm local;
@@ -70,7 +70,7 @@ const char *print_time(int64_t wall_ms, bool with_ms, char *text, size_t size)
     return used > 0 ? text : "?";
 }
 
-const char *print_step_words(const json_t *step, char *text, size_t size)
+const char *format_step_name(const json_t *step, char *text, size_t size)
 {
     const char *what = text_at(step, "what"), *action = text_at(step, "action");
 
@@ -87,10 +87,33 @@ const char *print_step_words(const json_t *step, char *text, size_t size)
     return text;
 }
 
+void print_step_attempt_and_result(FILE *out, const json_t *step, bool timed)
+{
+    const char *status = text_at(step, "status");
+
+    if (int_at(step, "attempt") > 1) {
+        fprintf(
+            out, ", attempt %lld of %lld", (long long)int_at(step, "attempt"),
+            (long long)int_at(step, "attempts"));
+    }
+    if (timed && json_object_get(step, "took_ms") != NULL) {
+        fprintf(out, ", %s", duration_at(step, "took_ms").text);
+    }
+    if (strcmp(status, "failed") == 0 || strcmp(status, "resting") == 0) {
+        fprintf(out, ": %s", text_at(step, "detail"));
+    }
+}
+
 void print_json(const json_t *json)
 {
     json_dumpf(json, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
     putchar('\n');
+}
+
+void print_json_and_free(json_t *json)
+{
+    print_json(json);
+    json_decref(json);
 }
 
 void print_json_line(const json_t *json)
@@ -109,8 +132,8 @@ int print_error(const struct args *args, int code, const char *word, const char 
     vsnprintf(text, sizeof text, format, list);
     va_end(list);
     if (args != NULL && args->json) {
-        json_t *object =
-            json_pack("{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", word, "text", text_json(text));
+        json_t *object = json_pack(
+            "{s:b,s:{s:s,s:o}}", "ok", 0, "error", "code", word, "text", text_to_json_string(text));
 
         print_json_line(object);
         json_decref(object);
@@ -120,7 +143,7 @@ int print_error(const struct args *args, int code, const char *word, const char 
     return code;
 }
 
-void print_warning(const struct args *args, const json_t *answer)
+void print_response_warning(const struct args *args, const json_t *answer)
 {
     const char *warning = json_string_value(json_object_get(answer, "warning"));
 
@@ -129,7 +152,7 @@ void print_warning(const struct args *args, const json_t *answer)
     }
 }
 
-const char *print_step_sign(const char *status)
+const char *get_step_symbol(const char *status)
 {
     static const struct {
         const char *status, *fancy, *plain;
@@ -142,7 +165,7 @@ const char *print_step_sign(const char *status)
     while (signs[i].status[0] != '\0' && strcmp(signs[i].status, status) != 0) {
         i++;
     }
-    return print_fancy() ? signs[i].fancy : signs[i].plain;
+    return ansi_is_enabled() ? signs[i].fancy : signs[i].plain;
 }
 
 const char *text_at(const json_t *object, const char *key)
@@ -160,4 +183,34 @@ int64_t int_at(const json_t *object, const char *key)
 bool bool_at(const json_t *object, const char *key)
 {
     return json_is_true(json_object_get(object, key));
+}
+
+const json_t *find_json_object_by_field(const json_t *array, const char *key, const char *value)
+{
+    const json_t *object;
+    size_t i;
+
+    json_array_foreach(array, i, object)
+    {
+        if (strcmp(text_at(object, key), value) == 0) {
+            return object;
+        }
+    }
+    return NULL;
+}
+
+bool is_in_name_list(const char *name, const char *const *names)
+{
+    while (*names != NULL && strcmp(*names, name) != 0) {
+        names++;
+    }
+    return *names != NULL;
+}
+
+struct duration duration_at(const json_t *object, const char *key)
+{
+    struct duration duration;
+
+    date_format_duration(int_at(object, key), duration.text, sizeof duration.text);
+    return duration;
 }

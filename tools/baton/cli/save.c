@@ -1,4 +1,4 @@
-/* Files that commands write. */
+/* Writes the output files of commands atomically. */
 #include "baton.h"
 
 #include "system/owner.h"
@@ -7,11 +7,10 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-static bool write_whole_file(int fd, const char *text, size_t len)
+bool save_write_all(int fd, const char *text, size_t len)
 {
     while (len > 0) {
         ssize_t n = write(fd, text, len);
@@ -28,8 +27,8 @@ static bool write_whole_file(int fd, const char *text, size_t len)
     return true;
 }
 
-/* What is there keeps its mode; a new file gets the usual one. */
-static mode_t mode_for(const char *path)
+/* Returns the mode of an existing file, or for a new file 0666 minus the umask. */
+static mode_t choose_file_mode(const char *path)
 {
     struct stat status;
     mode_t mask;
@@ -44,26 +43,26 @@ static mode_t mode_for(const char *path)
 
 static bool replace_file(const char *file, const char *text, size_t len)
 {
-    char path[PATH_MAX], beside[PATH_MAX + 16];
+    char path[PATH_MAX], temporary[PATH_MAX + 16];
     struct stat status;
-    bool ok, plain;
+    bool ok, regular;
     int fd;
 
-    if (realpath(file, path) == NULL) { /* through a link, the file that it names */
+    if (realpath(file, path) == NULL) { /* follow a symlink, so that its target is replaced */
         snprintf(path, sizeof path, "%s", file);
     }
-    plain = stat(path, &status) != 0 || S_ISREG(status.st_mode);
-    snprintf(beside, sizeof beside, "%s.XXXXXX", path);
-    fd = plain ? mkostemp(beside, O_CLOEXEC) : open(path, O_WRONLY | O_CLOEXEC);
+    regular = stat(path, &status) != 0 || S_ISREG(status.st_mode);
+    snprintf(temporary, sizeof temporary, "%s.XXXXXX", path);
+    fd = regular ? mkostemp(temporary, O_CLOEXEC) : open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0) {
         return false;
     }
-    ok = write_whole_file(fd, text, len) && (!plain || fchmod(fd, mode_for(path)) == 0);
+    ok = save_write_all(fd, text, len) && (!regular || fchmod(fd, choose_file_mode(path)) == 0);
     ok = close(fd) == 0 && ok;
-    if (plain && (!ok || rename(beside, path) != 0)) {
+    if (regular && (!ok || rename(temporary, path) != 0)) {
         int why = errno;
 
-        unlink(beside);
+        unlink(temporary);
         errno = why;
         return false;
     }
@@ -73,13 +72,14 @@ static bool replace_file(const char *file, const char *text, size_t len)
 bool save_file(const char *file, const char *text, size_t len)
 {
     struct owner_saved saved;
-    bool ok = owner_enter(file, TRUST_PEOPLE, &saved) && replace_file(file, text, len);
+    bool ok = owner_impersonate_path_owner(file, TRUST_LOGIN_USERS, &saved) &&
+              replace_file(file, text, len);
 
-    owner_leave(&saved);
+    owner_end_impersonation(&saved);
     return ok;
 }
 
-bool save_same(const char *file, const char *other)
+bool is_same_file(const char *file, const char *other)
 {
     struct stat one, two;
 

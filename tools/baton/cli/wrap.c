@@ -1,5 +1,5 @@
-/* Text that fits a terminal: long lines go on below, at a blank: a little further in, or under the
- * second column where they have one. */
+/* Wraps text to the terminal's width. Long lines break at a space; continuation lines are indented,
+ * or aligned with the line's second column if it has one. */
 #include "baton.h"
 
 #include <stdlib.h>
@@ -8,9 +8,9 @@
 #include <unistd.h>
 #include <wchar.h>
 
-#define INDENT 4 /* of what goes on, beyond the line's own */
+#define INDENT 4 /* extra indentation of continuation lines */
 
-void print_size(int *rows, int *columns)
+void get_terminal_size(int *rows, int *columns)
 {
     struct winsize size;
     bool known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0;
@@ -19,8 +19,8 @@ void print_size(int *rows, int *columns)
     *columns = known && size.ws_col > 0 ? size.ws_col : 80;
 }
 
-/* The next character: how many bytes, and how wide it is. Escape sequences have no width. */
-static size_t next_character(const char *at, int *width)
+/* Returns the next character's length in bytes, and stores its width (0 for escape sequences). */
+static size_t measure_char_bytes_and_width(const char *at, int *width)
 {
     wchar_t wide;
     size_t len;
@@ -31,7 +31,7 @@ static size_t next_character(const char *at, int *width)
         return at[len] == '\0' ? len : len + 1;
     }
     len = mbrtowc(&wide, at, MB_CUR_MAX, &(mbstate_t){0});
-    if (len == 0 || len > MB_CUR_MAX) { /* no character of this place: one byte of it */
+    if (len == 0 || len > MB_CUR_MAX) { /* invalid in this locale: consume one byte */
         *width = 1;
         return 1;
     }
@@ -39,14 +39,14 @@ static size_t next_character(const char *at, int *width)
     return len;
 }
 
-/* How many bytes of the line fit: up to a blank, where there is one, else all that do. */
-static size_t fitting(const char *line, size_t len, int columns)
+/* Returns how many bytes of the line fit in `columns`, breaking at a space if possible. */
+static size_t find_line_break(const char *line, size_t len, int columns)
 {
     size_t at = strspn(line, " "), blank = 0;
     int used = (int)at, width;
 
     while (at < len) {
-        size_t bytes = next_character(line + at, &width);
+        size_t bytes = measure_char_bytes_and_width(line + at, &width);
 
         if (line[at] == ' ') {
             blank = at;
@@ -60,34 +60,35 @@ static size_t fitting(const char *line, size_t len, int columns)
     return len;
 }
 
-/* Where the text behind the first two blanks begins; else a little further in than the line. */
-static int second_column(const char *line, const char *end, int columns)
+/* Returns the indentation of continuation lines: the column of the text after the first double
+ * space, or else the line's own indentation plus INDENT. */
+static int compute_hanging_indent(const char *line, const char *end, int columns)
 {
     const char *at = line + strspn(line, " ");
     int indent = (int)(at - line), used = indent, width;
 
     while (at < end && strncmp(at, "  ", 2) != 0) {
-        at += next_character(at, &width);
+        at += measure_char_bytes_and_width(at, &width);
         used += width;
     }
     while (at < end && (*at == ' ' || *at == '\033')) {
-        at += next_character(at, &width);
+        at += measure_char_bytes_and_width(at, &width);
         used += width;
     }
     return at < end && used <= columns / 2 ? used : indent + INDENT;
 }
 
-static void fold_line(FILE *out, const char *line, const char *end, int columns)
+static void wrap_line(FILE *out, const char *line, const char *end, int columns)
 {
-    int indent = second_column(line, end, columns);
-    size_t fits = fitting(line, (size_t)(end - line), columns);
+    int indent = compute_hanging_indent(line, end, columns);
+    size_t fits = find_line_break(line, (size_t)(end - line), columns);
 
     indent = indent > columns / 2 ? 0 : indent;
     fwrite(line, 1, fits, out);
     line += fits;
     while (line + strspn(line, " ") < end) {
         line += strspn(line, " ");
-        fits = fitting(line, (size_t)(end - line), columns - indent);
+        fits = find_line_break(line, (size_t)(end - line), columns - indent);
         fprintf(out, "\n%*s", indent, "");
         fwrite(line, 1, fits, out);
         line += fits;
@@ -99,7 +100,7 @@ void wrap_text(FILE *out, const char *text, int columns)
     while (*text != '\0') {
         const char *end = text + strcspn(text, "\n");
 
-        fold_line(out, text, end, columns);
+        wrap_line(out, text, end, columns);
         if (*end == '\n') {
             fputc('\n', out);
             end++;
@@ -108,13 +109,13 @@ void wrap_text(FILE *out, const char *text, int columns)
     }
 }
 
-void wrap_cut(FILE *out, const char *text, int columns)
+void wrap_print_truncated(FILE *out, const char *text, int columns)
 {
     const char *at = text, *fits = text;
     int used = 0, width;
 
     while (*at != '\0') {
-        at += next_character(at, &width);
+        at += measure_char_bytes_and_width(at, &width);
         used += width;
         if (used < columns) {
             fits = at;
@@ -128,7 +129,7 @@ void wrap_cut(FILE *out, const char *text, int columns)
 FILE *wrap_open(struct wrap *fold)
 {
     *fold = (struct wrap){0};
-    fold->memory = print_terminal() ? open_memstream(&fold->text, &fold->size) : NULL;
+    fold->memory = stdout_is_tty() ? open_memstream(&fold->text, &fold->size) : NULL;
     return fold->memory != NULL ? fold->memory : stdout;
 }
 
@@ -138,7 +139,7 @@ void wrap_close(struct wrap *fold)
 
     if (fold->memory != NULL) {
         fclose(fold->memory);
-        print_size(&rows, &columns);
+        get_terminal_size(&rows, &columns);
         wrap_text(stdout, fold->text, columns);
         free(fold->text);
     }

@@ -1,10 +1,9 @@
-/* baton certificates: a CA, and one certificate for each peer and member of etcd.
+/* baton certificates: creates a CA, and one certificate for each peer and etcd member.
  *
- * A renewal keeps every key. So only one file changes on a server, a certificate never stands
- * beside a key that does not healthy, and old and new certificates accept each other. */
+ * A renewal keeps every key. Therefore only one file changes on a server, a certificate is never
+ * installed beside a key that does not match, and old and new certificates accept each other. */
 #include "baton/cli/baton.h"
 
-#include "base/date.h"
 #include "base/text.h"
 #include "system/certificate.h"
 #include "system/owner.h"
@@ -23,36 +22,38 @@
 #define CA_DAYS           3650
 #define SERVER_DAYS       825
 
-/* Each ends a week before the one above it: if nobody renews, one server fails, not all at once. */
-#define APART_DAYS   7
-#define APART_MAX    52
+/* Certificates expire a week apart, so that without a renewal the servers don't all fail at
+ * once. */
+#define STAGGER_DAYS 7
+#define STAGGER_MAX  52
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._"
-#define NAME_LEN_MAX 64 /* of an organization's name: RFC 5280, appendix A */
+#define NAME_LEN_MAX 64 /* limit of an organization name: RFC 5280, appendix A */
 
-struct pair { /* NAME.pem and NAME.key */
+struct pair { /* a certificate (NAME.pem) and its private key (NAME.key) */
     char name[NAME_LEN_MAX + 1];
     X509 *certificate;
-    EVP_PKEY *key; /* NULL in a renewal, which needs only the CA's */
+    EVP_PKEY *key; /* private key; NULL when a server's certificate is renewed */
     bool new_key, changed;
 };
 
 struct issue {
     const char *directory;
-    struct pair *pair; /* the CA, then the servers */
+    struct pair *pair; /* key pairs: the CA's first, then the servers' */
     int count;
     char path[PATH_MAX];
     struct baton_error error;
 };
 
-static const char *path_of(struct issue *issue, const struct pair *pair, const char *ending)
+static const char *format_key_pair_path(
+    struct issue *issue, const struct pair *pair, const char *ending)
 {
     snprintf(issue->path, sizeof issue->path, "%s/%s.%s", issue->directory, pair->name, ending);
     return issue->path;
 }
 
-/* Valid until the next one is added. */
-static struct pair *pair_add(struct issue *issue, const char *name, size_t len)
+/* Appends a key pair. The returned pointer is valid until the next call. */
+static struct pair *append_empty_key_pair(struct issue *issue, const char *name, size_t len)
 {
     struct pair *pair;
 
@@ -71,10 +72,10 @@ static X509 *read_certificate(const char *file)
     return certificate;
 }
 
-/* The key that is there, or else a new one. */
-static enum baton_err take_key(struct issue *issue, struct pair *pair)
+/* Loads a certificate's private key, or generates a new key if its file does not exist. */
+static enum baton_err load_or_generate_key(struct issue *issue, struct pair *pair)
 {
-    const char *file = path_of(issue, pair, "key");
+    const char *file = format_key_pair_path(issue, pair, "key");
     FILE *from = fopen(file, "re");
 
     if (from == NULL && errno != ENOENT) {
@@ -89,31 +90,31 @@ static enum baton_err take_key(struct issue *issue, struct pair *pair)
                ? BATON_OK
                : baton_fail(
                      &issue->error, BATON_INVALID,
-                     "%s has no key, or the passphrase is wrong. Put the right file there", file);
+                     "%s contains no key, or the passphrase is wrong. Replace the file", file);
 }
 
-/* ---- Signing ---------------------------------------------------------------------------- */
-
-static enum baton_err cannot_sign(struct issue *issue, const struct pair *pair)
+static enum baton_err report_signing_error(struct issue *issue, const struct pair *pair)
 {
     return baton_fail(
-        &issue->error, BATON_IO, "OpenSSL can't make %s", path_of(issue, pair, "pem"));
+        &issue->error, BATON_IO, "OpenSSL can't create %s",
+        format_key_pair_path(issue, pair, "pem"));
 }
 
-static enum baton_err pair_sign(struct issue *issue, struct pair *pair)
+static enum baton_err sign_certificate(struct issue *issue, struct pair *pair)
 {
     int place = (int)(pair - issue->pair);
-    int days = place == 0 ? CA_DAYS : SERVER_DAYS - (place - 1) % APART_MAX * APART_DAYS;
+    int days = place == 0 ? CA_DAYS : SERVER_DAYS - (place - 1) % STAGGER_MAX * STAGGER_DAYS;
 
     pair->changed = true;
-    return certificate_set_term(pair->certificate, days) &&
+    return certificate_set_serial_and_dates(pair->certificate, days) &&
                    X509_sign(pair->certificate, issue->pair[0].key, NULL) > 0
                ? BATON_OK
-               : cannot_sign(issue, pair);
+               : report_signing_error(issue, pair);
 }
 
-/* `names` NULL: the CA. A server's name is no common name, which etcd would take for a user. */
-static enum baton_err pair_make(struct issue *issue, struct pair *pair, const char *names)
+/* Creates and signs a certificate; the CA's if `names` is NULL. A server's name goes into the
+ * organization field, because etcd would treat a common name as a user. */
+static enum baton_err create_certificate(struct issue *issue, struct pair *pair, const char *names)
 {
     X509 *made = pair->certificate = X509_new(), *ca = issue->pair[0].certificate;
     const char *subject = names != NULL ? pair->name : "baton-ca";
@@ -123,33 +124,34 @@ static enum baton_err pair_make(struct issue *issue, struct pair *pair, const ch
                     (const unsigned char *)subject, -1, -1, 0) == 1 &&
                 X509_set_issuer_name(made, X509_get_subject_name(ca)) == 1 &&
                 X509_set_pubkey(made, pair->key) == 1 &&
-                certificate_extend(made, ca, NID_subject_key_identifier, "hash");
+                certificate_add_extension(made, ca, NID_subject_key_identifier, "hash");
 
     if (names == NULL) {
-        good = good && certificate_extend(made, ca, NID_basic_constraints, "critical,CA:TRUE") &&
-               certificate_extend(made, ca, NID_key_usage, "critical,keyCertSign,cRLSign");
+        good = good &&
+               certificate_add_extension(made, ca, NID_basic_constraints, "critical,CA:TRUE") &&
+               certificate_add_extension(made, ca, NID_key_usage, "critical,keyCertSign,cRLSign");
     } else {
-        good = good && certificate_extend(made, ca, NID_authority_key_identifier, "keyid,issuer") &&
-               certificate_extend(made, ca, NID_ext_key_usage, "serverAuth,clientAuth") &&
-               certificate_extend(made, ca, NID_subject_alt_name, names);
+        good = good &&
+               certificate_add_extension(made, ca, NID_authority_key_identifier, "keyid,issuer") &&
+               certificate_add_extension(made, ca, NID_ext_key_usage, "serverAuth,clientAuth") &&
+               certificate_add_extension(made, ca, NID_subject_alt_name, names);
     }
-    return good ? pair_sign(issue, pair) : cannot_sign(issue, pair);
+    return good ? sign_certificate(issue, pair) : report_signing_error(issue, pair);
 }
 
-/* ---- The CA ----------------------------------------------------------------------------- */
-
-/* A CA is never replaced: servers with the old one would refuse those with the new one. */
-static enum baton_err take_ca(struct issue *issue, bool may_make)
+/* Loads the CA, or creates one if none exists and `may_make` is set. A CA is never replaced,
+ * because servers with the old CA would reject those with the new one. */
+static enum baton_err load_or_create_ca(struct issue *issue, bool may_make)
 {
-    struct pair *ca = pair_add(issue, "ca", strlen("ca"));
-    enum baton_err err = take_key(issue, ca);
-    const char *file = path_of(issue, ca, "pem");
+    struct pair *ca = append_empty_key_pair(issue, "ca", strlen("ca"));
+    enum baton_err err = load_or_generate_key(issue, ca);
+    const char *file = format_key_pair_path(issue, ca, "pem");
 
     if (err != BATON_OK) {
         return err;
     }
     if (ca->new_key && access(file, F_OK) != 0) {
-        return may_make ? pair_make(issue, ca, NULL)
+        return may_make ? create_certificate(issue, ca, NULL)
                         : baton_fail(
                               &issue->error, BATON_NOT_FOUND,
                               "%s has no CA, so there is nothing to renew. Name its directory with "
@@ -170,14 +172,12 @@ static enum baton_err take_ca(struct issue *issue, bool may_make)
             &issue->error, BATON_INVALID,
             "%s is not the certificate of ca.key. Copy ca.pem there from one of the servers", file);
     }
-    if (certificate_ends_ms(ca->certificate) > datetime_now() + SERVER_DAYS * INT64_C(86400000) ||
+    if (certificate_expiry_ms(ca->certificate) > datetime_now() + SERVER_DAYS * INT64_C(86400000) ||
         X509_self_signed(ca->certificate, 1) != 1) {
         return BATON_OK;
     }
-    return pair_sign(issue, ca); /* It would end before those that it signs now. */
+    return sign_certificate(issue, ca); /* The CA would expire before the new certificates. */
 }
-
-/* ---- The servers ------------------------------------------------------------------------ */
 
 static bool add_alt_name(struct text_buffer *names, const char *name, size_t len)
 {
@@ -192,8 +192,8 @@ static bool add_alt_name(struct text_buffer *names, const char *name, size_t len
            (ip || (strspn(text, NAME_LETTERS) == len && strspn(text, "0123456789.") < len));
 }
 
-/* "server01=10.0.0.1,mail1.example.org" as a subjectAltName. False: it is written wrongly. */
-static bool read_alt_names(const char *word, struct text_buffer *names)
+/* Converts "server01=10.0.0.1,mail1.example.org" to a subjectAltName; false if malformed. */
+static bool build_subject_alt_names(const char *word, struct text_buffer *names)
 {
     size_t len = strspn(word, NAME_LETTERS);
     bool good = word[len] == '=' && len <= NAME_LEN_MAX && add_alt_name(names, word, len);
@@ -206,14 +206,14 @@ static bool read_alt_names(const char *word, struct text_buffer *names)
     return good;
 }
 
-static enum baton_err make_server(struct issue *issue, const char *word)
+static enum baton_err issue_server_certificate(struct issue *issue, const char *word)
 {
     char text[2048];
     struct text_buffer names = {text, sizeof text, 0};
-    struct pair *pair = pair_add(issue, word, strcspn(word, "="));
+    struct pair *pair = append_empty_key_pair(issue, word, strcspn(word, "="));
     enum baton_err err;
 
-    if (!read_alt_names(word, &names)) {
+    if (!build_subject_alt_names(word, &names)) {
         return baton_fail(
             &issue->error, BATON_REFUSED,
             "%.200s: write a server as NAME=ADDRESS, such as server01=10.0.0.1", word);
@@ -226,15 +226,15 @@ static enum baton_err make_server(struct issue *issue, const char *word)
                 pair->name);
         }
     }
-    err = take_key(issue, pair);
-    return err == BATON_OK ? pair_make(issue, pair, text) : err;
+    err = load_or_generate_key(issue, pair);
+    return err == BATON_OK ? create_certificate(issue, pair, text) : err;
 }
 
-/* Any other file is left alone. */
-static enum baton_err renew_file(struct issue *issue, const char *name)
+/* Renews the file if it is a server certificate signed by this CA; ignores any other file. */
+static enum baton_err renew_certificate_file(struct issue *issue, const char *name)
 {
     const char *ending = strrchr(name, '.');
-    char *file = text_format("%s/%s", issue->directory, name);
+    char *file = text_format_alloc("%s/%s", issue->directory, name);
     X509 *old = ending != NULL && strcmp(ending, ".pem") == 0 && ending - name <= NAME_LEN_MAX
                     ? read_certificate(file)
                     : NULL;
@@ -245,19 +245,19 @@ static enum baton_err renew_file(struct issue *issue, const char *name)
         X509_free(old);
         return BATON_OK;
     }
-    pair = pair_add(issue, name, (size_t)(ending - name));
+    pair = append_empty_key_pair(issue, name, (size_t)(ending - name));
     pair->certificate = old;
-    return pair_sign(issue, pair);
+    return sign_certificate(issue, pair);
 }
 
-static enum baton_err renew_all(struct issue *issue)
+static enum baton_err renew_all_certificates(struct issue *issue)
 {
     struct dirent **entry = NULL;
     int count = scandir(issue->directory, &entry, NULL, alphasort);
     enum baton_err err = BATON_OK;
 
     for (int i = 0; i < count; i++) {
-        err = err == BATON_OK ? renew_file(issue, entry[i]->d_name) : err;
+        err = err == BATON_OK ? renew_certificate_file(issue, entry[i]->d_name) : err;
         free(entry[i]);
     }
     free(entry);
@@ -270,13 +270,12 @@ static enum baton_err renew_all(struct issue *issue)
                      issue->directory);
 }
 
-/* ---- The command ------------------------------------------------------------------------ */
-
-/* A new key does not stay without its certificate. */
-static bool pair_save(struct issue *issue, const struct pair *pair)
+/* Writes the certificate and a new key. Removes the new key if the certificate can't be written. */
+static bool save_key_pair(struct issue *issue, const struct pair *pair)
 {
-    bool good = (!pair->new_key || certificate_save_key(path_of(issue, pair, "key"), pair->key)) &&
-                certificate_save(path_of(issue, pair, "pem"), pair->certificate);
+    bool good = (!pair->new_key ||
+                 certificate_save_key(format_key_pair_path(issue, pair, "key"), pair->key)) &&
+                certificate_save(format_key_pair_path(issue, pair, "pem"), pair->certificate);
 
     if (!good) {
         baton_fail(
@@ -284,33 +283,34 @@ static bool pair_save(struct issue *issue, const struct pair *pair)
             issue->path, strerror(errno));
     }
     if (!good && pair->new_key) {
-        unlink(path_of(issue, pair, "key"));
+        unlink(format_key_pair_path(issue, pair, "key"));
     }
     return good;
 }
 
-static enum baton_err save_all(struct issue *issue, json_t *written)
+static enum baton_err save_changed_key_pairs(struct issue *issue, json_t *written)
 {
     char date[DATE_SIZE];
 
-    mkdir(issue->directory, 0755); /* If that fails, the first file says why. */
+    mkdir(issue->directory, 0755); /* A failure is reported when the first file is written. */
     for (const struct pair *pair = issue->pair; pair < issue->pair + issue->count; pair++) {
         if (!pair->changed) {
             continue;
         }
-        if (!pair_save(issue, pair)) {
+        if (!save_key_pair(issue, pair)) {
             return BATON_IO;
         }
         json_array_append_new(
             written, json_pack(
-                         "{s:o,s:s,s:b}", "file", text_json(path_of(issue, pair, "pem")), "ends",
-                         date_text(certificate_ends_ms(pair->certificate), false, date), "renewed",
-                         !pair->new_key));
+                         "{s:o,s:s,s:b}", "file",
+                         text_to_json_string(format_key_pair_path(issue, pair, "pem")), "ends",
+                         date_format(certificate_expiry_ms(pair->certificate), false, date),
+                         "renewed", !pair->new_key));
     }
     return BATON_OK;
 }
 
-static void print_written(const struct issue *issue, const json_t *written)
+static void print_written_files(const struct issue *issue, const json_t *written)
 {
     const json_t *one;
     bool made = false;
@@ -333,21 +333,22 @@ static void print_written(const struct issue *issue, const json_t *written)
     }
 }
 
-static enum baton_err issue_all(struct issue *issue, const struct args *args, json_t *written)
+static enum baton_err issue_certificates(
+    struct issue *issue, const struct args *args, json_t *written)
 {
     struct owner_saved saved;
     enum baton_err err;
 
     snprintf(issue->path, sizeof issue->path, "%s/ca.pem", issue->directory);
-    err = owner_enter(issue->path, TRUST_PEOPLE, &saved)
-              ? take_ca(issue, args->n_words > 0)
+    err = owner_impersonate_path_owner(issue->path, TRUST_LOGIN_USERS, &saved)
+              ? load_or_create_ca(issue, args->n_args > 0)
               : baton_fail(&issue->error, BATON_IO, "%s: %s", issue->directory, strerror(errno));
-    for (int i = 0; err == BATON_OK && i < args->n_words; i++) {
-        err = make_server(issue, args->word[i]);
+    for (int i = 0; err == BATON_OK && i < args->n_args; i++) {
+        err = issue_server_certificate(issue, args->arg[i]);
     }
-    err = err == BATON_OK && args->n_words == 0 ? renew_all(issue) : err;
-    err = err == BATON_OK ? save_all(issue, written) : err;
-    owner_leave(&saved);
+    err = err == BATON_OK && args->n_args == 0 ? renew_all_certificates(issue) : err;
+    err = err == BATON_OK ? save_changed_key_pairs(issue, written) : err;
+    owner_end_impersonation(&saved);
     return err;
 }
 
@@ -356,17 +357,17 @@ int command_certificates(const struct args *args)
     struct issue issue = {.directory = args->out != NULL ? args->out : DIRECTORY_DEFAULT};
     json_t *written = json_array(),
            *result = json_pack("{s:b,s:o}", "ok", 1, "certificates", written);
-    enum baton_err err = issue_all(&issue, args, written);
+    enum baton_err err = issue_certificates(&issue, args, written);
     int code = BATON_DONE;
 
-    if (err == BATON_REFUSED) { /* Only a wrong argument is refused. */
+    if (err == BATON_REFUSED) { /* BATON_REFUSED here means an invalid argument. */
         code = print_error(args, BATON_USAGE, "usage", "%s", issue.error.text);
     } else if (err != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(err), "%s", issue.error.text);
     } else if (args->json) {
         print_json(result);
     } else {
-        print_written(&issue, written);
+        print_written_files(&issue, written);
     }
     for (int i = 0; i < issue.count; i++) {
         X509_free(issue.pair[i].certificate);

@@ -1,7 +1,6 @@
-/* baton new: asks, says what it will do, checks, and starts. */
+/* baton new: asks its questions, prints the plan, checks the servers and starts batond. */
 #include "new.h"
 
-#include "base/text.h"
 #include "baton/cli/context.h"
 #include "baton/verify/preflight.h"
 
@@ -17,15 +16,15 @@
 #define SERVING_MS 120000 /* The policy may try a start three times, for 30 s each. */
 #define POLL_MS    250
 
-volatile sig_atomic_t new_stopped;
+volatile sig_atomic_t new_interrupted;
 
 static void on_stop_signal(int signal)
 {
     (void)signal;
-    new_stopped = 1;
+    new_interrupted = 1;
 }
 
-/* Without SA_RESTART, so that a signal ends the wait for an answer or for a program. */
+/* Installs handlers without SA_RESTART, so that a signal interrupts a prompt or a child process. */
 static void catch_signals(void)
 {
     struct sigaction action = {.sa_handler = on_stop_signal};
@@ -36,15 +35,16 @@ static void catch_signals(void)
     sigaction(SIGPIPE, &action, NULL);
 }
 
-/* ---- What runs already ------------------------------------------------------------------- */
+/* ---- The current state of the service ---- */
 
-static const char *name_anchor(const struct wizard *wizard, const struct new_server *server)
+static const char *get_disk_or_floating_ip(
+    const struct wizard *wizard, const struct new_server *server)
 {
     return server->has_disk ? wizard->device : wizard->floating;
 }
 
-/* The service stays with its disk or its address, else on the first server that runs it. */
-static bool find_owner(struct wizard *wizard)
+/* Selects the active node: the server with the disk or address, else the first to run the unit. */
+static bool detect_active_server(struct wizard *wizard)
 {
     struct new_server *server, *runs = NULL;
 
@@ -58,43 +58,44 @@ static bool find_owner(struct wizard *wizard)
         }
         if ((server->has_address || server->has_disk) && wizard->owner != NULL) {
             return new_fail(
-                wizard, BATON_REFUSED, "%s is on %s, and %s on %s. Remove it from one of them",
-                name_anchor(wizard, wizard->owner), wizard->owner->name,
-                name_anchor(wizard, server), server->name);
+                wizard, BATON_REFUSED,
+                "%s is on %s, and %s on %s. Remove it from one of the two servers",
+                get_disk_or_floating_ip(wizard, wizard->owner), wizard->owner->name,
+                get_disk_or_floating_ip(wizard, server), server->name);
         }
         wizard->owner = server->has_address || server->has_disk ? server : wizard->owner;
         runs = runs == NULL && server->runs && wizard->shape != NEW_PROXY ? server : runs;
     }
     if (wizard->owner != NULL && !wizard->owner->runs && runs != NULL) {
         return new_fail(
-            wizard, BATON_REFUSED, "%s is on %s, but %s runs on %s. Stop it, or remove %s",
-            name_anchor(wizard, wizard->owner), wizard->owner->name, wizard->unit, runs->name,
-            name_anchor(wizard, wizard->owner));
+            wizard, BATON_REFUSED, "%s is on %s, but %s runs on %s. Stop the service, or remove %s",
+            get_disk_or_floating_ip(wizard, wizard->owner), wizard->owner->name, wizard->unit,
+            runs->name, get_disk_or_floating_ip(wizard, wizard->owner));
     }
     wizard->owner = wizard->owner != NULL ? wizard->owner : runs;
     return true;
 }
 
-/* A proxy starts at boot on every server, and any other service on none. */
-static bool must_change_boot(const struct wizard *wizard, const struct new_server *server)
+/* A proxy service must start at boot on every server; any other service must not start at boot. */
+static bool must_change_autostart(const struct wizard *wizard, const struct new_server *server)
 {
     return server->enabled != (wizard->shape == NEW_PROXY);
 }
 
-static bool must_stop(const struct wizard *wizard, const struct new_server *server)
+static bool must_stop_service(const struct wizard *wizard, const struct new_server *server)
 {
     return server->runs && server != wizard->owner && wizard->shape != NEW_PROXY;
 }
 
-static bool must_start(const struct wizard *wizard, const struct new_server *server)
+static bool must_start_service(const struct wizard *wizard, const struct new_server *server)
 {
     return !server->runs && wizard->shape == NEW_PROXY;
 }
 
-bool new_connect(const char *address, int port, int timeout_s)
+bool new_can_connect_tcp(const char *address, int port, int timeout_s)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST}, *found;
-    struct timeval patience = {timeout_s, 0};
+    struct timeval timeout = {timeout_s, 0};
     char service[16];
     int fd, cause;
     bool ok;
@@ -105,7 +106,7 @@ bool new_connect(const char *address, int port, int timeout_s)
         return false;
     }
     fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    ok = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) == 0 &&
+    ok = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) == 0 &&
          connect(fd, found->ai_addr, found->ai_addrlen) == 0;
     cause = errno == EINPROGRESS ? ETIMEDOUT : errno;
     if (fd >= 0) {
@@ -116,31 +117,28 @@ bool new_connect(const char *address, int port, int timeout_s)
     return ok;
 }
 
-/* Baton would restart a healthy service, and then move it, if its probe could not reach it. */
-static bool server_answers(struct wizard *wizard, const struct new_server *server)
+/* Checks that a running service's port is reachable. If the probe could not reach the port, Baton
+ * would restart a healthy service and then move it. */
+static bool check_service_port_reachable(struct wizard *wizard)
 {
-    return wizard->port == 0 || !server->runs || must_stop(wizard, server) ||
-           new_connect(server->address, wizard->port, CONNECT_S) ||
-           new_fail(
-               wizard, BATON_REFUSED,
-               "%s runs on %s, but %s port %d does not answer: %s. Baton would take it for dead. "
-               "Let it listen on all addresses and open the firewall, or use --port none",
-               wizard->unit, server->name, server->address, wizard->port, strerror(errno));
-}
+    for (int i = 0; wizard->port != 0 && i < wizard->n_servers; i++) {
+        const struct new_server *server = &wizard->server[i];
 
-static bool servers_answer(struct wizard *wizard)
-{
-    bool ok = true;
-
-    for (int i = 0; ok && i < wizard->n_servers; i++) {
-        ok = server_answers(wizard, &wizard->server[i]);
+        if (server->runs && !must_stop_service(wizard, server) &&
+            !new_can_connect_tcp(server->address, wizard->port, CONNECT_S)) {
+            return new_fail(
+                wizard, BATON_REFUSED,
+                "%s runs on %s, but %s port %d does not answer: %s. Baton would restart it. Let it "
+                "listen on all addresses and open the firewall, or use --port none",
+                wizard->unit, server->name, server->address, wizard->port, strerror(errno));
+        }
     }
-    return ok;
+    return true;
 }
 
-/* ---- The plan ---------------------------------------------------------------------------- */
+/* ---- Printing and confirming the plan ---- */
 
-static void print_plan(const struct wizard *wizard)
+static void print_planned_changes(const struct wizard *wizard)
 {
     const struct new_server *server, *end = wizard->server + wizard->n_servers;
     FILE *out = wizard->out;
@@ -148,34 +146,34 @@ static void print_plan(const struct wizard *wizard)
     if (wizard->on_windows) {
         fprintf(out, "\nBaton will:\n  - keep the password in a file that only batond can read\n");
     } else {
-        fprintf(out, "\nBaton will:\n  - make the key %s\n", wizard->key);
+        fprintf(out, "\nBaton will:\n  - create the ssh key %s\n", wizard->key);
     }
     for (server = wizard->server; server < end; server++) {
         if (!wizard->on_windows) {
             fprintf(out, "  - let that key log in as root on %s\n", server->name);
         }
-        if (must_change_boot(wizard, server)) {
+        if (must_change_autostart(wizard, server)) {
             fprintf(
                 out, "  - %s %s at boot on %s\n", server->enabled ? "disable" : "enable",
                 wizard->unit, server->name);
         }
     }
-    fprintf(out, "  - check the servers, and take all this back if a check fails\n");
+    fprintf(out, "  - check the servers, and undo these changes if a check fails\n");
     for (server = wizard->server; server < end; server++) {
-        if (must_stop(wizard, server)) {
+        if (must_stop_service(wizard, server)) {
             fprintf(
                 out, "  - STOP %s on %s: only one server may run it\n", wizard->unit, server->name);
-        } else if (must_start(wizard, server)) {
+        } else if (must_start_service(wizard, server)) {
             fprintf(out, "  - start %s on %s\n", wizard->unit, server->name);
         }
     }
     fprintf(out, "  - %s %s:\n\n", wizard->existing != NULL ? "add to" : "write", wizard->file);
-    new_print_group(wizard, out);
+    new_print_group_xml(wizard, out);
     fputc('\n', out);
-    if (new_has_policy(wizard)) {
-        fprintf(out, "  - end here if SmarterMail has yet to move onto the share; otherwise:\n");
+    if (new_uses_nlb_policy(wizard)) {
+        fprintf(out, "  - stop here if SmarterMail's data is not on the share yet; otherwise:\n");
     }
-    fprintf(out, "  - start batond; one that runs is reloaded or restarted\n");
+    fprintf(out, "  - start batond, or reload or restart it if it is running\n");
     server = wizard->owner != NULL ? wizard->owner : wizard->server;
     if (wizard->shape == NEW_PROXY) {
         fprintf(out, "  - keep the address %s on %s\n", wizard->floating, server->name);
@@ -187,44 +185,38 @@ static void print_plan(const struct wizard *wizard)
     }
     if (wizard->has_fence && wizard->shape != NEW_PROXY) {
         fprintf(
-            out, "  - let the active server %s if it loses batond and the share\n",
+            out, "  - let the active server %s if it can reach neither batond nor the share\n",
             wizard->on_windows ? "KILL the service" : "RESET itself");
     }
     if (server != wizard->server) {
-        fprintf(out, "  - move it to the preferred %s after 10 minutes\n", wizard->server[0].name);
+        fprintf(
+            out, "  - fail back to the preferred %s after 10 minutes\n", wizard->server[0].name);
     }
     fputc('\n', out);
 }
 
-/* --yes does not answer the first question: a script must say that it means a running service. */
-static bool get_consent(struct wizard *wizard)
+/* Asks for confirmation. Taking over a running service needs --take-over; --yes is not enough. */
+static bool confirm_planned_changes(struct wizard *wizard)
 {
     char question[2 * NEW_WORD_SIZE];
 
     if (wizard->owner != NULL && !wizard->args->take_over) {
         snprintf(
             question, sizeof question, "%s is in use on %s. May Baton take it over?",
-            wizard->owner->runs && wizard->shape != NEW_PROXY ? wizard->unit
-                                                              : name_anchor(wizard, wizard->owner),
+            wizard->owner->runs && wizard->shape != NEW_PROXY
+                ? wizard->unit
+                : get_disk_or_floating_ip(wizard, wizard->owner),
             wizard->owner->name);
-        if (!new_ask_yes(wizard, question, "--take-over")) {
+        if (!new_prompt_yes_no(wizard, question, "--take-over")) {
             return false;
         }
     }
-    return wizard->args->yes || new_ask_yes(wizard, "Go ahead?", "--yes");
+    return wizard->args->yes || new_prompt_yes_no(wizard, "Go ahead?", "--yes");
 }
 
-/* ---- Checks ------------------------------------------------------------------------------ */
+/* ---- Preflight checks ---- */
 
-static bool is_among(const char *name, const char *const *names)
-{
-    while (*names != NULL && strcmp(*names, name) != 0) {
-        names++;
-    }
-    return *names != NULL;
-}
-
-static bool lacks_set_up(const json_t *checks)
+static bool has_failed_share_check(const json_t *checks)
 {
     static const char *const of_share[] = {"failover-config", "paths", NULL};
     const json_t *check;
@@ -232,7 +224,7 @@ static bool lacks_set_up(const json_t *checks)
 
     json_array_foreach(checks, i, check)
     {
-        if (is_among(text_at(check, "name"), of_share) &&
+        if (is_in_name_list(text_at(check, "name"), of_share) &&
             strcmp(text_at(check, "outcome"), "fail") == 0) {
             return true;
         }
@@ -240,8 +232,8 @@ static bool lacks_set_up(const json_t *checks)
     return false;
 }
 
-/* Returns how many checks stand in the way. */
-static int report_checks(struct wizard *wizard, const json_t *checks)
+/* Prints the preflight checks that did not pass, and returns how many of them prevent the setup. */
+static int report_failed_checks(struct wizard *wizard, const json_t *checks)
 {
     static const char *const later[] = {"drill", "explored", "fence", "licence", NULL};
     static const char *const by_set_up[] = {
@@ -251,18 +243,19 @@ static int report_checks(struct wizard *wizard, const json_t *checks)
     int failed = 0;
     size_t i;
 
-    wizard->needs_set_up = lacks_set_up(checks);
+    wizard->needs_setup = has_failed_share_check(checks);
     json_array_foreach(checks, i, check)
     {
         const char *name = text_at(check, "name"), *node = text_at(check, "node");
         const char *outcome = text_at(check, "outcome");
-        /* A group may give the service's account its rights, which preflight can't see. */
-        bool warns = is_among(name, warnings) ||
+        /* Preflight can't see rights that the service's account has through a Windows group. */
+        bool warns = is_in_name_list(name, warnings) ||
                      (strcmp(name, "account") == 0 && strcmp(outcome, "fail") != 0);
 
-        if (strcmp(outcome, "ok") == 0 || is_among(name, later) ||
-            (wizard->needs_set_up && is_among(name, by_set_up)) ||
-            (wizard->shape == NEW_PROXY && strcmp(name, "probes") == 0)) { /* It may start later. */
+        if (strcmp(outcome, "ok") == 0 || is_in_name_list(name, later) ||
+            (wizard->needs_setup && is_in_name_list(name, by_set_up)) ||
+            /* Ignore failed probes of a proxy service, which may not have been started yet. */
+            (wizard->shape == NEW_PROXY && strcmp(name, "probes") == 0)) {
             continue;
         }
         failed += !warns;
@@ -276,7 +269,7 @@ static int report_checks(struct wizard *wizard, const json_t *checks)
     return failed;
 }
 
-static bool passes_preflight(struct wizard *wizard)
+static bool run_preflight(struct wizard *wizard)
 {
     struct context context;
     json_t *result = NULL;
@@ -284,13 +277,13 @@ static bool passes_preflight(struct wizard *wizard)
 
     if (ok) {
         fprintf(wizard->out, "Checking the servers.\n");
-        result = preflight_ask(wizard->args, &context);
-        new_stopped |= context.stopped;
+        result = preflight_run(wizard->args, &context);
+        new_interrupted |= context.stopped;
         ok = result != NULL;
     }
     context_close(&context);
     if (ok &&
-        report_checks(
+        report_failed_checks(
             wizard,
             json_object_get(json_array_get(json_object_get(result, "groups"), 0), "checks")) > 0) {
         ok = new_fail(wizard, BATON_REFUSED, "a check failed. Fix it, and run baton new again");
@@ -299,79 +292,81 @@ static bool passes_preflight(struct wizard *wizard)
     return ok;
 }
 
-/* ---- Changes ----------------------------------------------------------------------------- */
+/* ---- Applying and undoing the changes ---- */
 
-static bool prepare_server(struct wizard *wizard, struct new_server *server)
+static bool set_up_login_and_autostart(struct wizard *wizard, struct new_server *server)
 {
     if (!wizard->on_windows) {
-        if (!new_add_key(wizard, server) || !new_try_key(wizard, server)) {
+        if (!new_authorize_ssh_key(wizard, server) || !new_test_key_login(wizard, server)) {
             return false;
         }
-        fprintf(wizard->out, "Baton's key logs in on %s.\n", server->name);
+        fprintf(wizard->out, "Logging in to %s with Baton's key works.\n", server->name);
     }
-    server->boot_changed = must_change_boot(wizard, server);
+    server->boot_changed = must_change_autostart(wizard, server);
     return !server->boot_changed ||
-           new_systemctl(wizard, server, server->enabled ? "disable" : "enable");
+           new_control_service(wizard, server, server->enabled ? "disable" : "enable");
 }
 
-static bool make_changes(struct wizard *wizard)
+static bool apply_planned_changes(struct wizard *wizard)
 {
     struct new_server *server, *end = wizard->server + wizard->n_servers;
-    bool ok = new_write_files(wizard);
+    bool ok = new_write_config_and_credentials(wizard);
 
     for (server = wizard->server; ok && server < end; server++) {
-        ok = !new_stopped && prepare_server(wizard, server);
+        ok = !new_interrupted && set_up_login_and_autostart(wizard, server);
     }
-    ok = ok && passes_preflight(wizard) && !new_stopped;
+    ok = ok && run_preflight(wizard) && !new_interrupted;
     for (server = wizard->server; ok && server < end; server++) {
-        if (must_stop(wizard, server)) {
-            ok = new_systemctl(wizard, server, "stop");
+        if (must_stop_service(wizard, server)) {
+            ok = new_control_service(wizard, server, "stop");
             server->stopped = true;
-        } else if (must_start(wizard, server)) {
-            ok = new_systemctl(wizard, server, "start");
+        } else if (must_start_service(wizard, server)) {
+            ok = new_control_service(wizard, server, "start");
         }
     }
-    return ok && new_install_draft(wizard);
+    return ok && new_install_draft_config(wizard);
 }
 
-/* Says what it could not take back. The error that led here stays. */
-static bool new_undo(struct wizard *wizard)
+/* Undoes the changes made so far, and prints those that remain. Preserves `wizard->error`. */
+static bool undo_changes(struct wizard *wizard)
 {
     struct baton_error cause = wizard->error;
     struct new_server *server;
     bool all = true;
 
     for (server = wizard->server; server < wizard->server + wizard->n_servers; server++) {
-        if ((server->key_added && !new_remove_key(wizard, server)) ||
+        if ((server->key_added && !new_revoke_ssh_key(wizard, server)) ||
             (server->boot_changed &&
-             !new_systemctl(wizard, server, server->enabled ? "enable" : "disable"))) {
-            fprintf(wizard->out, "Not taken back: %s\n", wizard->error.text);
+             !new_control_service(wizard, server, server->enabled ? "enable" : "disable"))) {
+            fprintf(wizard->out, "Could not undo a change: %s\n", wizard->error.text);
             all = false;
         }
-        if (server->stopped) { /* A second server is never started, not even to undo. */
+        if (server->stopped) { /* Restarting the service would run it on two servers. */
             fprintf(wizard->out, "%s stays stopped on %s.\n", wizard->unit, server->name);
             all = false;
         }
     }
-    new_remove_files(wizard);
+    new_remove_created_files(wizard);
     wizard->error = cause;
     return all;
 }
 
-/* ---- The start --------------------------------------------------------------------------- */
+/* ---- Starting batond ---- */
 
-/* A refusal protects the other groups, so no restart overrides it. */
+/* Reloads batond. A refused reload protects the other groups, so no restart is tried after it. */
 static bool reload_batond(struct wizard *wizard, const struct args *args)
 {
     struct client *client = client_open(args);
     bool gone, ok;
-    json_t *answer =
-        client != NULL ? client_say(client, move_request(args, "reload"), RELOAD_MS, &gone) : NULL;
+    json_t *answer = client != NULL ? client_request_all_pages(
+                                          client, build_operator_command_request(args, "reload"),
+                                          RELOAD_MS, &gone)
+                                    : NULL;
 
     ok = bool_at(answer, "ok") ||
          new_fail(
              wizard, BATON_REFUSED,
-             "batond did not take the new group: %s\nWhen that is corrected: baton reload",
+             "batond did not accept the new group: %s\nCorrect that, then run: baton reload",
              answer != NULL ? text_at(json_object_get(answer, "error"), "text")
                             : "it does not answer");
     json_decref(answer);
@@ -383,50 +378,40 @@ static bool start_batond(struct wizard *wizard, const struct args *args)
 {
     struct new_output output;
 
-    if (client_listens(args->socket)) {
+    if (client_can_connect(args->socket)) {
         return reload_batond(wizard, args);
     }
-    if (!save_same(wizard->file, CONTEXT_CONFIG)) {
+    if (!is_same_file(wizard->file, CONFIG_DEFAULT)) {
         return new_fail(
             wizard, BATON_REFUSED,
-            "batond.service reads only " CONTEXT_CONFIG ". Start it yourself: batond --config %s",
+            "batond.service reads only " CONFIG_DEFAULT ". Start it yourself: batond --config %s",
             wizard->file);
     }
-    return (new_run((const char *[]){"systemctl", "enable", "batond", NULL}, NULL, &output) &&
-            new_run((const char *[]){"systemctl", "restart", "batond", NULL}, NULL, &output)) ||
+    return (new_run_program(
+                (const char *[]){"systemctl", "enable", "batond", NULL}, NULL, &output) &&
+            new_run_program(
+                (const char *[]){"systemctl", "restart", "batond", NULL}, NULL, &output)) ||
            new_fail(
                wizard, BATON_IO, "batond did not start: %s\nWithout systemd: batond --config %s",
-               output.complaint, wizard->file);
+               output.last_error, wizard->file);
 }
 
-/* NULL if the node has no such probe. */
-static const json_t *find_probe(const json_t *node, const char *name)
+/* Returns whether the node is Active, has the floating address, and its self-fencing watcher (if
+ * any) has a lease. The state Active alone is reported before the other two are true. */
+static bool is_node_serving(const json_t *node)
 {
-    const json_t *probe;
-    size_t i;
-
-    json_array_foreach(json_object_get(node, "probes"), i, probe)
-    {
-        if (strcmp(text_at(probe, "name"), name) == 0) {
-            return probe;
-        }
-    }
-    return NULL;
-}
-
-/* An active node counts as healthy before its address is probed and its watcher is armed. The
- * value of the probe "watcher" is the length of the lease that the node holds. */
-static bool is_serving(const json_t *node)
-{
-    const json_t *address = find_probe(node, "floating"), *watcher = find_probe(node, "watcher");
+    const json_t *address =
+        find_json_object_by_field(json_object_get(node, "probes"), "name", "floating");
+    const json_t *watcher =
+        find_json_object_by_field(json_object_get(node, "probes"), "name", "watcher");
 
     return strcmp(text_at(node, "state"), "Active") == 0 &&
            (address == NULL || strcmp(text_at(address, "status"), "ok") == 0) &&
            (watcher == NULL || json_number_value(json_object_get(watcher, "value")) > 0);
 }
 
-/* One server serves, and each other could take over. */
-static bool is_guarded(const json_t *status)
+/* Returns whether one server is active and every other server could take over. */
+static bool is_failover_ready(const json_t *status)
 {
     const json_t *group = json_array_get(json_object_get(status, "groups"), 0), *node;
     bool served = false;
@@ -437,68 +422,72 @@ static bool is_guarded(const json_t *status)
         if (strcmp(text_at(node, "healthy"), "yes") != 0) {
             return false;
         }
-        served = served || is_serving(node);
+        served = served || is_node_serving(node);
     }
     return served && !json_is_object(json_object_get(group, "move"));
 }
 
-static bool await_service(struct wizard *wizard, const struct args *args)
+static bool wait_until_failover_ready(struct wizard *wizard, const struct args *args)
 {
     json_t *status = NULL;
-    bool guarded = false, gone = false;
+    bool ready = false, gone = false;
     struct client *client = client_open(args);
     int waited_ms;
 
-    fprintf(wizard->out, "Waiting until %s is served and its standby is healthy.\n", wizard->group);
+    fprintf(
+        wizard->out, "Waiting until %s is running and its standby is healthy.\n", wizard->group);
     for (waited_ms = 0;
-         client != NULL && !guarded && !gone && !new_stopped && waited_ms < SERVING_MS;
+         client != NULL && !ready && !gone && !new_interrupted && waited_ms < SERVING_MS;
          waited_ms += POLL_MS) {
         usleep(POLL_MS * 1000);
         json_decref(status);
-        status = client_say(client, client_status(wizard->group), SERVING_MS, &gone);
-        guarded = is_guarded(status);
+        status = client_request_all_pages(
+            client, client_new_status_request(wizard->group), SERVING_MS, &gone);
+        ready = is_failover_ready(status);
         gone = gone || !bool_at(status, "ok");
     }
     client_close(client);
-    if (guarded && args->json) {
+    if (ready && args->json) {
         print_json(status);
     } else if (bool_at(status, "ok")) {
         fputc('\n', wizard->out);
         status_print(wizard->out, status);
     }
     json_decref(status);
-    return guarded || new_fail(
-                          wizard, BATON_TIMEOUT,
-                          "%s is not guarded yet. The status above says why; baton status --watch "
-                          "shows what changes",
-                          wizard->group);
+    return ready || new_fail(
+                        wizard, BATON_TIMEOUT,
+                        "%s is not ready for a failover yet. The status above shows why; follow it "
+                        "with: baton status --watch",
+                        wizard->group);
 }
 
-static bool start_guarding(struct wizard *wizard)
+static bool start_group_and_wait(struct wizard *wizard)
 {
     struct args args = *wizard->args;
     bool ok;
 
-    args.n_words = 0;
+    args.n_args = 0;
     if (wizard->existing != NULL && strcmp(args.socket, SOCKET_DEFAULT) == 0) {
         args.socket = wizard->existing->control_socket;
     }
-    ok = start_batond(wizard, &args) && await_service(wizard, &args);
+    ok = start_batond(wizard, &args) && wait_until_failover_ready(wizard, &args);
     if (ok) {
         fprintf(
-            wizard->out, "\n%s is guarded. Try a move there and back: baton drill %s --wait\n",
+            wizard->out,
+            "\n%s is ready for a failover. Test a move to the standby and back: baton drill %s "
+            "--wait\n",
             wizard->group, wizard->group);
-        new_print_fencing(wizard);
+        new_print_fence_summary(wizard);
     }
     return ok;
 }
 
-/* ---- The command ------------------------------------------------------------------------- */
+/* ---- The main sequence ---- */
 
-/* `left` says how things stand now. */
-static int report_failure(const struct wizard *wizard, const char *left)
+/* Prints the wizard's error, then `left`, which describes the changes that were not undone. */
+static int report_wizard_failure(const struct wizard *wizard, const char *left)
 {
-    if (new_stopped) {
+    if (new_interrupted) {
         return print_error(wizard->args, BATON_INTERRUPTED, "stopped", "interrupted. %s", left);
     }
     return print_error(
@@ -506,16 +495,17 @@ static int report_failure(const struct wizard *wizard, const char *left)
         baton_err_name(wizard->error.code), "%s\n%s", wizard->error.text, left);
 }
 
-static int run_steps(struct wizard *wizard)
+static int run_wizard(struct wizard *wizard)
 {
     static const char untouched[] = "Nothing was changed.";
 
-    if (!new_read_existing(wizard) || !new_read_password(wizard) || !new_ask_all(wizard) ||
-        !find_owner(wizard) || !servers_answer(wizard)) {
-        return report_failure(wizard, untouched);
+    if (!new_load_existing_config(wizard) || !new_load_password_for_askpass(wizard) ||
+        !new_ask_all_questions(wizard) || !detect_active_server(wizard) ||
+        !check_service_port_reachable(wizard)) {
+        return report_wizard_failure(wizard, untouched);
     }
-    new_name_files(wizard);
-    print_plan(wizard);
+    new_build_file_paths(wizard);
+    print_planned_changes(wizard);
     if (wizard->args->dry_run) {
         fprintf(wizard->out, "%s\n", untouched);
         if (wizard->args->json) {
@@ -523,25 +513,25 @@ static int run_steps(struct wizard *wizard)
         }
         return BATON_DONE;
     }
-    if (!get_consent(wizard)) {
-        return report_failure(wizard, untouched);
+    if (!confirm_planned_changes(wizard)) {
+        return report_wizard_failure(wizard, untouched);
     }
-    if (!make_changes(wizard)) {
-        return report_failure(
+    if (!apply_planned_changes(wizard)) {
+        return report_wizard_failure(
             wizard,
-            new_undo(wizard) ? "All changes were taken back." : "Some changes stay; see above.");
+            undo_changes(wizard) ? "All changes were undone." : "Some changes remain; see above.");
     }
-    if (wizard->needs_set_up) {
-        new_print_set_up(wizard);
+    if (wizard->needs_setup) {
+        new_suggest_init_or_migrate(wizard);
         return BATON_DONE;
     }
-    return start_guarding(wizard) ? BATON_DONE
-                                  : report_failure(wizard, "The configuration and its files stay.");
+    return start_group_and_wait(wizard)
+               ? BATON_DONE
+               : report_wizard_failure(wizard, "The configuration and its files were kept.");
 }
 
-static void new_fini(struct wizard *wizard)
+static void new_free_wizard(struct wizard *wizard)
 {
-    char *known_hosts = text_format("%s/known_hosts", wizard->folder);
     int i;
 
     for (i = 0; i < wizard->n_servers; i++) {
@@ -549,13 +539,13 @@ static void new_fini(struct wizard *wizard)
         json_decref(wizard->server[i].facts);
         free(wizard->server[i].password);
     }
-    unlink(known_hosts);
-    rmdir(wizard->folder);
+    unlink(wizard->temp_hosts);
+    rmdir(wizard->temp_dir);
     if (wizard->askpass >= 0) {
         close(wizard->askpass);
     }
     config_free(wizard->existing);
-    free(known_hosts);
+    free(wizard->folder);
     free(wizard->password);
     free(wizard->share_password);
     free(wizard->password_file[0]);
@@ -566,24 +556,25 @@ static void new_fini(struct wizard *wizard)
     free(wizard->draft);
 }
 
-int command_new(const struct args *args)
+int command_new_group(const struct args *args)
 {
     struct wizard wizard = {
         .args = args,
         .out = args->json ? stderr : stdout,
-        .file = args->config != NULL ? args->config : CONTEXT_CONFIG,
-        .folder = "/tmp/baton-new-XXXXXX",
+        .file = args->config != NULL ? args->config : CONFIG_DEFAULT,
+        .temp_dir = "/tmp/baton-new-XXXXXX",
         .askpass = -1,
     };
     int code;
 
-    if (mkdtemp(wizard.folder) == NULL) {
+    if (mkdtemp(wizard.temp_dir) == NULL) {
         return print_error(
-            args, BATON_NO, "io", "can't make a folder in /tmp: %s", strerror(errno));
+            args, BATON_NO, "io", "can't create a directory in /tmp: %s", strerror(errno));
     }
+    snprintf(wizard.temp_hosts, sizeof wizard.temp_hosts, "%s/known_hosts", wizard.temp_dir);
     setvbuf(stdout, NULL, _IOLBF, 0);
     catch_signals();
-    code = run_steps(&wizard);
-    new_fini(&wizard);
+    code = run_wizard(&wizard);
+    new_free_wizard(&wizard);
     return code;
 }

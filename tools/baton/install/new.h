@@ -1,19 +1,18 @@
-/* `baton new`: from nothing to a guarded service.
+/* `baton new`: a wizard that sets up failover for a service.
  *
- *   new.c            the order of things: the plan, the changes, the start
- *   new_questions.c  the questions, and what makes an answer wrong
- *   new_address.c    where the floating address belongs
- *   new_disk.c       which disk moves with the service
- *   new_fence.c      whether self-fencing is possible, and what is said about fences
- *   new_server.c     what is looked at and changed on a server
- *   new_ssh.c        host keys, logins and sudo, by OpenSSH's own programs
- *   new_winrm.c      the same on a Windows server, by WinRM
+ *   new.c            the main sequence: the plan, the changes, the start of batond
+ *   new_questions.c  the questions, and the validation of the answers
+ *   new_address.c    finds the network and interface of the floating address
+ *   new_disk.c       checks the disk that moves with the service
+ *   new_fence.c      checks whether self-fencing is possible, and prints advice on fences
+ *   new_server.c     inspects and changes a server
+ *   new_ssh.c        host keys, logins and sudo, using the OpenSSH programs
+ *   new_winrm.c      runs scripts on a Windows server, using WinRM
  *   new_windows.c    NLB clusters and SmarterMail
- *   new_config.c     the files on this machine
+ *   new_config.c     writes the files on this machine
  *
  * Nothing is changed anywhere until the plan is accepted. If a step fails before the configuration
- * is in its place, new_undo takes the earlier steps back.
- */
+ * is installed, undo_changes reverts the earlier steps. */
 #ifndef BATON_INSTALL_NEW_H
 #define BATON_INSTALL_NEW_H
 
@@ -23,176 +22,182 @@
 #include <netinet/in.h>
 #include <signal.h>
 
-#define NEW_NONE        "none" /* The answer for no port, address, share or fence. */
+#define NEW_NONE        "none" /* The answer that means no port, address, share or fence. */
 #define NEW_WORD_SIZE   256
 #define NEW_OUTPUT_SIZE 65536
 
 enum new_shape {
     NEW_SHARE = 0, /* A service moves; its data, if any, are in a shared directory. */
-    NEW_DISK,      /* A service moves, and a disk with it. */
+    NEW_DISK,      /* A service moves together with its disk. */
     NEW_PROXY,     /* Only the address moves; the service runs on all servers. */
 };
 
 struct new_server {
-    char host[NEW_WORD_SIZE]; /* As the administrator typed it. */
+    char host[NEW_WORD_SIZE]; /* Host name or address, as the administrator typed it. */
     char address[INET6_ADDRSTRLEN];
     char name[64];
-    char *password; /* For sudo; NULL if none is needed. */
-    json_t *facts;  /* What the server reported: a list of texts for each kind. */
+    char *password; /* The sudo password; NULL if none is needed. */
+    json_t *facts;  /* Properties found by inspecting the server: name -> list of strings. */
     bool runs, enabled, has_address, has_disk, stopped;
-    bool key_added, boot_changed; /* Changes that new_undo takes back. */
+    bool key_added, boot_changed; /* An ssh key was added; autostart was changed. */
 };
 
 struct wizard {
     const struct args *args;
-    FILE *out; /* For people: standard error with --json. */
+    FILE *out; /* Stream for messages: stdout, or stderr with --json. */
     struct baton_error error;
-    char folder[32];         /* Temporary: known hosts, and the sockets of ssh. */
-    const char *file;        /* The configuration. */
-    struct config *existing; /* NULL if the file is new. */
-    char *password;          /* From --password-file, or typed for Windows; else NULL. */
-    int askpass;             /* A program that gives ssh that password, or -1. */
+    char temp_dir[32];       /* Temporary directory for known_hosts and ssh sockets. */
+    char temp_hosts[48];     /* Path of the known_hosts file in `temp_dir`. */
+    const char *file;        /* Path of the configuration file. */
+    char *folder;            /* Directory of the configuration file. */
+    struct config *existing; /* The current configuration; NULL if the file is new. */
+    char *password;          /* Login password, from --password-file or a prompt; or NULL. */
+    int askpass;             /* memfd of the SSH_ASKPASS script, or -1. */
 
     int n_servers;
     struct new_server server[SITE_NODES_MAX];
-    struct new_server *owner; /* Where the service runs and stays; NULL if it runs nowhere. */
+    struct new_server *owner; /* Server that stays active; NULL if the service runs nowhere. */
     char user[NEW_WORD_SIZE], unit[NEW_WORD_SIZE], group[64], share[NEW_WORD_SIZE];
-    char floating[INET6_ADDRSTRLEN], interface[NEW_WORD_SIZE]; /* Empty without an address. */
-    int prefix, port; /* Port 0: the unit's state is probed. */
+    char floating[INET6_ADDRSTRLEN], interface[NEW_WORD_SIZE]; /* Floating IP; empty if none. */
+    int prefix, port; /* With port 0, the unit's state is probed instead of a TCP port. */
     enum new_shape shape;
     char device[NEW_WORD_SIZE], directory[NEW_WORD_SIZE];
     bool share_mounted;
-    bool has_fence; /* The one that suits the shape: see new_fence_kind. */
+    bool has_fence; /* The new group gets self-fencing or ARP fencing. */
 
     bool on_windows, has_nlb;
-    bool needs_set_up; /* Preflight has found that SmarterMail does not use the share yet. */
+    bool needs_setup; /* Preflight found that SmarterMail does not use the share yet. */
     char share_user[NEW_WORD_SIZE];
-    char *share_password; /* NULL: the share is used with the servers' account. */
+    char *share_password; /* File share's password; NULL if it uses the servers' account. */
 
-    char *password_file[2]; /* Windows: for the servers and for the share, once they are made. */
-    char *key, *public_key, *known_hosts, *draft; /* Paths beside the configuration. */
+    char *password_file[2]; /* Windows: paths of the servers' and the share's password files. */
+    char *key, *public_key, *known_hosts, *draft; /* Paths in the configuration's directory. */
     bool key_made, known_hosts_made;
 };
 
 /* Set by SIGINT, SIGTERM and SIGHUP. */
-extern volatile sig_atomic_t new_stopped;
+extern volatile sig_atomic_t new_interrupted;
 
-/* Functions that return false have put the reason into `wizard->error`. */
+/* Stores an error in `wizard->error` and evaluates to false. All wizard functions fail this way. */
 #define new_fail(wizard, code, ...) (baton_fail(&(wizard)->error, code, __VA_ARGS__), false)
 
-/* Does the TCP port take a connection? If not, errno says why. */
-bool new_connect(const char *address, int port, int timeout_s);
+/* Returns whether the TCP port accepts a connection; sets errno if not. */
+bool new_can_connect_tcp(const char *address, int port, int timeout_s);
 
 /* ---- new_questions.c ---- */
 
-bool new_ask_all(struct wizard *wizard);
-bool new_can_ask(const struct wizard *wizard);
-/* Anything but "y" and "yes" is a no. Without a terminal the error names `flag`. */
-bool new_ask_yes(struct wizard *wizard, const char *question, const char *flag);
-/* malloc'd; NULL if the input ended. */
-char *new_ask_password(struct wizard *wizard, const char *question);
+bool new_ask_all_questions(struct wizard *wizard);
+bool new_can_prompt(const struct wizard *wizard);
+/* Asks a question that only "y" or "yes" accepts. Without a terminal, the error names `flag`. */
+bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *flag);
+/* Prompts for a password without echo. Returns it malloc'd, or NULL at EOF. */
+char *new_prompt_password(struct wizard *wizard, const char *question);
 
 /* ---- new_address.c ---- */
 
-bool new_has_ip(const struct new_server *server, const char *ip);
-bool new_take_address(struct wizard *wizard, const char *answer);
+bool new_server_has_ip(const struct new_server *server, const char *ip);
+bool new_set_floating_address(struct wizard *wizard, const char *answer);
 
 /* ---- new_disk.c ---- */
 
-bool new_take_device(struct wizard *wizard, const char *answer);
-bool new_take_directory(struct wizard *wizard, const char *answer);
-/* What any server has reported of the device, or NULL. */
-const char *new_disk_fact(const struct wizard *wizard, const char *kind);
+bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer);
+bool new_set_mount_point(struct wizard *wizard, const char *answer);
+/* Returns the first value of the disk property `kind` that any server has reported, or NULL. */
+const char *new_get_disk_property(const struct wizard *wizard, const char *kind);
 
 /* ---- new_fence.c ---- */
 
-/* The fence that needs no hardware: "arp" if only the address moves, else "self". */
-const char *new_fence_kind(const struct wizard *wizard);
-bool new_take_fence(struct wizard *wizard, const char *answer);
-/* Prints advice, and offers that fence with its price if the servers can do it. If they can't and
- * --fence asks for it, that is an error. */
-bool new_offer_fence(struct wizard *wizard, bool *offered);
+/* Returns the fence that needs no hardware: "arp" if only the address moves, else "self". */
+const char *new_default_fence_method(const struct wizard *wizard);
+bool new_parse_fence_answer(struct wizard *wizard, const char *answer);
+/* Prints advice on fencing, and describes self-fencing or ARP fencing if the servers support it.
+ * Fails if they don't and --fence requests it. */
+bool new_check_and_explain_fencing(struct wizard *wizard, bool *offered);
 /* Prints what the new group does if its active server does not answer. */
-void new_print_fencing(const struct wizard *wizard);
+void new_print_fence_summary(const struct wizard *wizard);
 
 /* ---- new_server.c ---- */
 
-bool new_look_at_server(struct wizard *wizard, struct new_server *server);
-bool new_look_at_unit(struct wizard *wizard, struct new_server *server, const char *unit);
-bool new_look_at_address(struct wizard *wizard, struct new_server *server);
-bool new_look_at_share(struct wizard *wizard, struct new_server *server, const char *path);
-bool new_look_at_disk(struct wizard *wizard, struct new_server *server);
-/* `script` has the watcher's own checks. */
-bool new_look_at_fencing(struct wizard *wizard, struct new_server *server, const char *script);
-/* What these six found, by its kind; NULL after the last. */
-const char *new_fact(const struct new_server *server, const char *kind, size_t index);
-bool new_has_fact(const struct new_server *server, const char *kind, const char *text);
+/* Runs an inspection function of the server's script, and stores the properties that it prints. The
+ * arguments are those of new_run_script_function_as_root. */
+bool new_inspect_server(
+    struct wizard *wizard, struct new_server *server, const char *what, const char *function,
+    const char *first, const char *second);
+/* Returns value number `index` of a property found by inspecting the server; NULL after the
+ * last. */
+const char *new_get_server_property(
+    const struct new_server *server, const char *kind, size_t index);
+/* Finds a value that begins with `prefix` and `separator`. Returns the rest of it, or NULL. */
+const char *new_find_property_by_prefix(
+    const struct new_server *server, const char *kind, const char *prefix, char separator);
+bool new_has_server_property(const struct new_server *server, const char *kind, const char *text);
 
-bool new_add_key(struct wizard *wizard, struct new_server *server);
-bool new_remove_key(struct wizard *wizard, struct new_server *server);
-bool new_systemctl(struct wizard *wizard, struct new_server *server, const char *verb);
+bool new_authorize_ssh_key(struct wizard *wizard, struct new_server *server);
+bool new_revoke_ssh_key(struct wizard *wizard, struct new_server *server);
+bool new_control_service(struct wizard *wizard, struct new_server *server, const char *verb);
 
 /* ---- new_ssh.c ---- */
 
 struct new_output {
     char out[NEW_OUTPUT_SIZE];
-    char complaint[512]; /* The last line of standard error. */
+    char last_error[512]; /* The last line of stderr. */
 };
 
-/* Run a program to its end. True if it ended with 0. It sets no error. */
-bool new_run(const char *const *argv, const char *input, struct new_output *output);
-/* The first line, malloc'd; NULL with an error that names `flag`. */
+/* Runs a program and returns whether it exited with 0. Does not set the wizard's error. */
+bool new_run_program(const char *const *argv, const char *input, struct new_output *output);
+/* Returns the file's first line, malloc'd. On failure, returns NULL; the error names `flag`. */
 char *new_read_password_file(struct wizard *wizard, const char *flag, const char *path);
-bool new_read_password(struct wizard *wizard);
-bool new_trust_host(struct wizard *wizard, struct new_server *server);
+bool new_load_password_for_askpass(struct wizard *wizard);
+bool new_verify_host_key(struct wizard *wizard, struct new_server *server);
 bool new_log_in(struct wizard *wizard, struct new_server *server);
 void new_log_out(struct wizard *wizard, struct new_server *server);
-/* Run a function of new_server.sh as root, with $1 and $2. `what` completes "can't …" in the error.
- */
-bool new_as_root(
+/* Runs a function of new_server.sh as root, with $1 and $2. `what` completes "can't …" in
+ * errors. */
+bool new_run_script_function_as_root(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output);
-/* Log in as batond will. */
-bool new_try_key(struct wizard *wizard, const struct new_server *server);
+/* Checks that root can log in with Baton's key, as batond will. */
+bool new_test_key_login(struct wizard *wizard, const struct new_server *server);
 
 /* ---- new_winrm.c ---- */
 
-/* Are the servers Windows servers? They are if the first one listens for WinRM. */
-bool new_has_winrm(const struct wizard *wizard);
-/* As new_as_root, with new_server.ps1. */
-bool new_in_powershell(
+/* Returns whether the servers run Windows, judged by whether the first one listens for WinRM. */
+bool new_should_use_winrm(const struct wizard *wizard);
+/* Like new_run_script_function_as_root, but runs a function of new_server.ps1 on a Windows server.
+ */
+bool new_run_powershell(
     struct wizard *wizard, const struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output);
-void new_print_winrm(
+void new_print_winrm_xml(
     const struct wizard *wizard, const struct new_server *server, const char *secret, FILE *out);
 
 /* ---- new_windows.c ---- */
 
 /* Sets `has_nlb` if the floating address is that of an NLB cluster. */
-bool new_join_cluster(struct wizard *wizard);
-void new_print_cluster(const struct wizard *wizard, FILE *out);
+bool new_detect_nlb_cluster(struct wizard *wizard);
+void new_print_nlb_xml(const struct wizard *wizard, FILE *out);
 bool new_is_smartermail(const struct wizard *wizard);
-/* Does smartermail-nlb.lua guard the service, instead of a list of resources? */
-bool new_has_policy(const struct wizard *wizard);
-/* Of the server that runs it, or of the first one; NULL if that has not reported it. */
-const char *new_smartermail_fact(const struct wizard *wizard, const char *kind);
-void new_print_smartermail(const struct wizard *wizard);
-void new_print_policy(const struct wizard *wizard, FILE *out);
-/* Says that `baton init` or `baton migrate` comes next. */
-void new_print_set_up(const struct wizard *wizard);
+/* Returns whether the group uses the policy smartermail-nlb.lua instead of a resource list. */
+bool new_uses_nlb_policy(const struct wizard *wizard);
+/* Returns a SmarterMail setting of the active server (else of the first server), or NULL. */
+const char *new_get_smartermail_setting(const struct wizard *wizard, const char *kind);
+void new_print_detected_smartermail(const struct wizard *wizard);
+void new_print_smartermail_policy_xml(const struct wizard *wizard, FILE *out);
+/* Prints that the next step is `baton init` or `baton migrate`. */
+void new_suggest_init_or_migrate(const struct wizard *wizard);
 
 /* ---- new_config.c ---- */
 
-void new_print_escaped(FILE *out, const char *before, const char *text, const char *after);
+void new_print_xml_escaped(FILE *out, const char *before, const char *text, const char *after);
 /* Writes a new file that only its owner can read. */
 bool new_write_secret(struct wizard *wizard, const char *path, const char *text);
-bool new_read_existing(struct wizard *wizard);
-void new_name_files(struct wizard *wizard);
-void new_print_group(const struct wizard *wizard, FILE *out);
-/* The key and the known hosts, or the passwords; and the draft: the whole configuration under
- * another name. */
-bool new_write_files(struct wizard *wizard);
-bool new_install_draft(struct wizard *wizard);
-void new_remove_files(struct wizard *wizard);
+bool new_load_existing_config(struct wizard *wizard);
+void new_build_file_paths(struct wizard *wizard);
+void new_print_group_xml(const struct wizard *wizard, FILE *out);
+/* Writes the ssh key and known hosts, or the passwords, and the draft: the complete new
+ * configuration under a temporary name. */
+bool new_write_config_and_credentials(struct wizard *wizard);
+bool new_install_draft_config(struct wizard *wizard);
+void new_remove_created_files(struct wizard *wizard);
 
 #endif

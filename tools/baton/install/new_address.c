@@ -1,5 +1,4 @@
-/* The floating address of `baton new`: its prefix and interface are those of the servers' network.
- */
+/* Validates the floating address for `baton new`, and finds its prefix and interface. */
 #include "new.h"
 
 #include "base/text.h"
@@ -8,27 +7,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool new_has_ip(const struct new_server *server, const char *ip)
+bool new_server_has_ip(const struct new_server *server, const char *ip)
 {
-    size_t i, len = strlen(ip);
-    const char *fact;
-
-    for (i = 0; (fact = new_fact(server, "address", i)) != NULL; i++) {
-        if (strncmp(fact, ip, len) == 0 && fact[len] == '/') {
-            return true;
-        }
-    }
-    return false;
+    return new_find_property_by_prefix(server, "address", ip, '/') != NULL;
 }
 
 struct network {
-    int family, prefix; /* Prefix -1: none was given. */
+    int family, prefix; /* The prefix is -1 if none was given. */
     unsigned char bytes[16];
     char interface[NEW_WORD_SIZE];
 };
 
-/* Of "10.9.0.1", "10.9.0.1/24" or "10.9.0.1/24 eth0". */
-static bool read_network(const char *text, struct network *network)
+/* Parses "10.9.0.1", "10.9.0.1/24" or "10.9.0.1/24 eth0". */
+static bool parse_network(const char *text, struct network *network)
 {
     char ip[INET6_ADDRSTRLEN], *end;
     size_t len = strcspn(text, "/");
@@ -49,7 +40,7 @@ static bool read_network(const char *text, struct network *network)
     return inet_pton(network->family, ip, network->bytes) == 1;
 }
 
-static bool is_within(const struct network *network, const struct network *address)
+static bool is_in_network(const struct network *network, const struct network *address)
 {
     int bit;
 
@@ -61,51 +52,53 @@ static bool is_within(const struct network *network, const struct network *addre
     return network->family == address->family;
 }
 
-/* The server's narrowest network that holds the floating address; prefix 0 if it has none. A single
- * address is no network. */
-static struct network network_of(const struct new_server *server, const struct network *floating)
+/* Returns the server's most specific network that contains the floating address, with prefix 0 if
+ * there is none. Host prefixes (/32, /128) don't count. */
+static struct network find_subnet_of_floating_ip(
+    const struct new_server *server, const struct network *floating)
 {
     struct network best = {0}, own;
     const char *fact;
     size_t i;
 
-    for (i = 0; (fact = new_fact(server, "address", i)) != NULL; i++) {
-        if (read_network(fact, &own) && is_within(&own, floating) && own.prefix > best.prefix &&
-            own.prefix < (own.family == AF_INET ? 32 : 128)) {
+    for (i = 0; (fact = new_get_server_property(server, "address", i)) != NULL; i++) {
+        if (parse_network(fact, &own) && is_in_network(&own, floating) &&
+            own.prefix > best.prefix && own.prefix < (own.family == AF_INET ? 32 : 128)) {
             best = own;
         }
     }
     return best;
 }
 
-static bool place_address(
+static bool choose_floating_ip_interface(
     struct wizard *wizard, struct new_server *server, const struct network *floating)
 {
-    struct network own = network_of(server, floating);
+    struct network own = find_subnet_of_floating_ip(server, floating);
 
     if (strcmp(server->address, wizard->floating) == 0) {
         return new_fail(
-            wizard, BATON_INVALID, "%s is %s's own address. The floating address must be another",
+            wizard, BATON_INVALID, "%s is %s's own address. Choose a free floating address",
             wizard->floating, server->name);
     }
     if (own.prefix == 0) {
         return new_fail(
-            wizard, BATON_INVALID, "%s is in no network of %s. Take a free address next to %s",
+            wizard, BATON_INVALID, "%s is in no network of %s. Choose one in the subnet of %s",
             wizard->floating, server->name, server->address);
     }
     if (server != wizard->server && strcmp(own.interface, wizard->interface) != 0) {
         return new_fail(
             wizard, BATON_REFUSED,
-            "that network is on %s on %s, and on %s on %s. Give both one name", wizard->interface,
-            wizard->server[0].name, own.interface, server->name);
+            "the floating address's network is on interface %s on %s, but on %s on %s. Give both "
+            "interfaces the same name",
+            wizard->interface, wizard->server[0].name, own.interface, server->name);
     }
     text_copy(wizard->interface, sizeof wizard->interface, own.interface);
     wizard->prefix = floating->prefix > 0 ? floating->prefix : own.prefix;
-    server->has_address = new_has_ip(server, wizard->floating);
+    server->has_address = new_server_has_ip(server, wizard->floating);
     return true;
 }
 
-bool new_take_address(struct wizard *wizard, const char *answer)
+bool new_set_floating_address(struct wizard *wizard, const char *answer)
 {
     struct network floating;
     bool used = false;
@@ -119,25 +112,29 @@ bool new_take_address(struct wizard *wizard, const char *answer)
     if (strcmp(answer, NEW_NONE) == 0) {
         return wizard->shape != NEW_PROXY ||
                new_fail(
-                   wizard, BATON_INVALID, "a proxy needs a floating address: nothing else moves");
+                   wizard, BATON_INVALID,
+                   "a proxy needs a floating address, because only the address moves");
     }
-    if (!read_network(answer, &floating) || floating.interface[0] != '\0') {
+    if (!parse_network(answer, &floating) || floating.interface[0] != '\0') {
         return new_fail(wizard, BATON_INVALID, "%s is not an IP address, like 10.9.0.100", answer);
     }
     inet_ntop(floating.family, floating.bytes, wizard->floating, sizeof wizard->floating);
-    if (!new_join_cluster(wizard)) {
+    if (!new_detect_nlb_cluster(wizard)) {
         return false;
     }
     for (i = 0; !wizard->has_nlb && i < wizard->n_servers; i++) {
-        if (!place_address(wizard, &wizard->server[i], &floating)) {
+        if (!choose_floating_ip_interface(wizard, &wizard->server[i], &floating)) {
             return false;
         }
         used = used || wizard->server[i].has_address;
     }
+    json_object_del(wizard->server->facts, "answers");
     return wizard->has_nlb || used ||
-           (new_look_at_address(wizard, wizard->server) &&
-            (!new_has_fact(wizard->server, "answers", "yes") ||
+           (new_inspect_server(
+                wizard, wizard->server, "probe the address", "report_address", wizard->floating,
+                wizard->interface) &&
+            (!new_has_server_property(wizard->server, "answers", "yes") ||
              new_fail(
-                 wizard, BATON_REFUSED, "another machine answers at %s. Take a free address",
+                 wizard, BATON_REFUSED, "another machine answers at %s. Choose a free address",
                  wizard->floating)));
 }

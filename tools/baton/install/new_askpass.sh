@@ -1,3 +1,3 @@
 #!/bin/sh
-# SSH_ASKPASS of `baton new --password-file`.
+# The SSH_ASKPASS program of `baton new --password-file`: prints the password for ssh.
 printf '%s\n' "$BATON_PASSWORD"

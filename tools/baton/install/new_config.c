@@ -1,4 +1,4 @@
-/* The files that `baton new` writes on this machine. */
+/* Writes the configuration, keys and password files of `baton new` on this machine. */
 #include "new.h"
 
 #include "base/text.h"
@@ -18,68 +18,60 @@
 
 #define END_TAG "</baton"
 
-static char *folder_of(const char *file)
+/* Requires that root controls the configuration's directory, because ssh-keygen writes there as
+ * root and the key is then passed to chown. */
+static bool check_config_dir_is_trusted(struct wizard *wizard)
 {
-    char *copy = strdup(file), *folder = strdup(dirname(copy));
-
-    free(copy);
-    return folder;
-}
-
-/* ssh-keygen writes beside the configuration, and the key is given away with chown. */
-static bool check_folder_owner(struct wizard *wizard)
-{
-    uid_t uid = trust_path_owner(wizard->file, TRUST_PEOPLE);
+    uid_t uid = trust_find_untrusted_path_owner(wizard->file, TRUST_LOGIN_USERS);
 
     return uid == 0 ||
            new_fail(
                wizard, BATON_REFUSED,
-               "%s is in a folder that user %u controls, and baton new would write there as root. "
-               "Keep the configuration in a folder of root, such as /etc/baton",
+               "%s is in a directory that user %u controls, and baton new would write there as "
+               "root. Keep the configuration in a directory owned by root, such as /etc/baton",
                wizard->file, (unsigned)uid);
 }
 
-bool new_read_existing(struct wizard *wizard)
+bool new_load_existing_config(struct wizard *wizard)
 {
-    char *folder = folder_of(wizard->file);
-    bool ok = wizard->args->dry_run || access(folder, W_OK) == 0;
+    char *copy = strdup(wizard->file);
 
-    if (!ok) {
-        baton_fail(
-            &wizard->error, BATON_REFUSED, "%s can't be written: %s. %s", folder, strerror(errno),
-            errno == ENOENT ? "Install the package batond, or make that folder"
+    wizard->folder = strdup(dirname(copy));
+    free(copy);
+    if (!wizard->args->dry_run && access(wizard->folder, W_OK) != 0) {
+        return new_fail(
+            wizard, BATON_REFUSED, "%s can't be written: %s. %s", wizard->folder, strerror(errno),
+            errno == ENOENT ? "Install the package batond, or create that directory"
                             : "Run: sudo baton new");
     }
-    free(folder);
-    ok = ok && check_folder_owner(wizard);
-    if (!ok || access(wizard->file, F_OK) != 0) {
-        return ok;
+    if (!check_config_dir_is_trusted(wizard)) {
+        return false;
     }
-    /* Once more, because the configuration may name the daemon's user. */
+    if (access(wizard->file, F_OK) != 0) {
+        return true;
+    }
+    /* Check the owner again after loading, because the configuration may name the daemon's user. */
     if (config_load(wizard->file, &wizard->existing, &wizard->error) != BATON_OK ||
-        !check_folder_owner(wizard)) {
+        !check_config_dir_is_trusted(wizard)) {
         return false;
     }
     return config_etcd(wizard->existing) == NULL ||
            new_fail(
                wizard, BATON_REFUSED,
-               "%s is shared by several Batons, and baton new changes only this machine. Add the "
-               "group by hand: see baton.xml(5)",
+               "%s is shared by several batond instances, and baton new changes only this machine. "
+               "Add the group by hand: see baton.xml(5)",
                wizard->file);
 }
 
-void new_name_files(struct wizard *wizard)
+void new_build_file_paths(struct wizard *wizard)
 {
-    char *folder = folder_of(wizard->file);
-
-    wizard->key = text_format("%s/%s.ssh-key", folder, wizard->group);
-    wizard->public_key = text_format("%s.pub", wizard->key);
-    wizard->known_hosts = text_format("%s/%s.known_hosts", folder, wizard->group);
-    wizard->draft = text_format("%s.new-%d", wizard->file, (int)getpid());
-    free(folder);
+    wizard->key = text_format_alloc("%s/%s.ssh-key", wizard->folder, wizard->group);
+    wizard->public_key = text_format_alloc("%s.pub", wizard->key);
+    wizard->known_hosts = text_format_alloc("%s/%s.known_hosts", wizard->folder, wizard->group);
+    wizard->draft = text_format_alloc("%s.new-%d", wizard->file, (int)getpid());
 }
 
-void new_print_escaped(FILE *out, const char *before, const char *text, const char *after)
+void new_print_xml_escaped(FILE *out, const char *before, const char *text, const char *after)
 {
     xmlChar *escaped = xmlEncodeSpecialChars(NULL, (const xmlChar *)text);
 
@@ -87,68 +79,70 @@ void new_print_escaped(FILE *out, const char *before, const char *text, const ch
     xmlFree(escaped);
 }
 
-static void print_parameter(FILE *out, const char *name, const char *value)
+static void print_parameter_xml(FILE *out, const char *name, const char *value)
 {
     fprintf(out, "        <set name=\"%s\"", name);
-    new_print_escaped(out, " value=\"", value, "\"/>\n");
+    new_print_xml_escaped(out, " value=\"", value, "\"/>\n");
 }
 
-static void print_disk(const struct wizard *wizard, FILE *out)
+static void print_disk_xml(const struct wizard *wizard, FILE *out)
 {
-    const char *drbd = new_disk_fact(wizard, "drbd");
-    const char *volume_group = new_disk_fact(wizard, "volume-group");
+    const char *drbd = new_get_disk_property(wizard, "drbd");
+    const char *volume_group = new_get_disk_property(wizard, "volume-group");
 
     if (drbd != NULL) {
-        new_print_escaped(out, "      <drbd name=\"", drbd, "\"/>\n");
+        new_print_xml_escaped(out, "      <drbd name=\"", drbd, "\"/>\n");
     } else if (volume_group != NULL) {
         fprintf(out, "      <ocf name=\"volumes\" agent=\"LVM-activate\">\n");
-        print_parameter(out, "vgname", volume_group);
-        print_parameter(out, "vg_access_mode", "system_id");
+        print_parameter_xml(out, "vgname", volume_group);
+        print_parameter_xml(out, "vg_access_mode", "system_id");
         fprintf(out, "      </ocf>\n");
     }
     fprintf(out, "      <ocf name=\"data\" agent=\"Filesystem\">\n");
-    print_parameter(out, "device", wizard->device);
-    print_parameter(out, "directory", wizard->directory);
-    print_parameter(out, "fstype", new_disk_fact(wizard, "fstype"));
+    print_parameter_xml(out, "device", wizard->device);
+    print_parameter_xml(out, "directory", wizard->directory);
+    print_parameter_xml(out, "fstype", new_get_disk_property(wizard, "fstype"));
     fprintf(out, "      </ocf>\n");
 }
 
-static void print_unit(const struct wizard *wizard, FILE *out, const char *before)
+static void print_service_xml(const struct wizard *wizard, FILE *out, const char *before)
 {
-    new_print_escaped(out, before, wizard->unit, "\"");
+    new_print_xml_escaped(out, before, wizard->unit, "\"");
     if (wizard->port != 0) {
         fprintf(out, " port=\"%d\"", wizard->port);
     }
     fprintf(out, "/>\n");
 }
 
-static void print_resources(const struct wizard *wizard, FILE *out)
+static void print_resources_xml(const struct wizard *wizard, FILE *out)
 {
     if (wizard->shape == NEW_PROXY) {
-        print_unit(wizard, out, "    <require unit=\"");
+        print_service_xml(wizard, out, "    <require unit=\"");
     }
     fprintf(out, "    <resources>\n");
     if (wizard->shape == NEW_DISK) {
-        print_disk(wizard, out);
+        print_disk_xml(wizard, out);
     }
     if (wizard->has_nlb) {
-        new_print_cluster(wizard, out);
-    } else if (wizard->floating[0] != '\0') { /* Before the service, so that it can bind it. */
+        new_print_nlb_xml(wizard, out);
+        /* Start the address first: the service may bind it. */
+    } else if (wizard->floating[0] != '\0') {
         fprintf(out, "      <address ip=\"%s/%d\"", wizard->floating, wizard->prefix);
-        new_print_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
+        new_print_xml_escaped(out, " interface=\"", wizard->interface, "\"/>\n");
     }
-    if (wizard->shape != NEW_PROXY && !new_has_policy(wizard)) {
-        print_unit(
+    if (wizard->shape != NEW_PROXY && !new_uses_nlb_policy(wizard)) {
+        print_service_xml(
             wizard, out, wizard->on_windows ? "      <service name=\"" : "      <unit name=\"");
     }
-    if (new_is_smartermail(wizard) && !wizard->has_nlb && new_smartermail_fact(wizard, "pool")) {
-        new_print_escaped(
-            out, "      <iis-pool name=\"", new_smartermail_fact(wizard, "pool"), "\"/>\n");
+    if (new_is_smartermail(wizard) && !wizard->has_nlb &&
+        new_get_smartermail_setting(wizard, "pool")) {
+        new_print_xml_escaped(
+            out, "      <iis-pool name=\"", new_get_smartermail_setting(wizard, "pool"), "\"/>\n");
     }
     fprintf(out, "    </resources>\n");
 }
 
-/* What the names of the secrets and of their files end with. */
+/* Suffixes for the names of the Windows login password and of the file share's password. */
 static const char *const secret_names[] = {"windows", "share"};
 
 static int count_secrets(const struct wizard *wizard)
@@ -156,23 +150,24 @@ static int count_secrets(const struct wizard *wizard)
     return wizard->on_windows + (wizard->share_password != NULL);
 }
 
-static void print_share(const struct wizard *wizard, FILE *out)
+static void print_share_xml(const struct wizard *wizard, FILE *out)
 {
-    new_print_escaped(out, "    <share path=\"", wizard->share, "\"");
+    new_print_xml_escaped(out, "    <share path=\"", wizard->share, "\"");
     if (wizard->on_windows) {
-        new_print_escaped(out, " user=\"", wizard->share_user, "\"");
+        new_print_xml_escaped(out, " user=\"", wizard->share_user, "\"");
         fprintf(out, " password=\"%s-%s\"", wizard->group, secret_names[count_secrets(wizard) - 1]);
     }
     fprintf(out, "/>\n");
 }
 
-static void print_login(const struct wizard *wizard, const struct new_server *server, FILE *out)
+static void print_ssh_or_winrm_xml(
+    const struct wizard *wizard, const struct new_server *server, FILE *out)
 {
     char text[sizeof wizard->group + 16] = "";
 
     if (wizard->on_windows) {
         snprintf(text, sizeof text, "%s-%s", wizard->group, secret_names[0]);
-        new_print_winrm(wizard, server, text, out);
+        new_print_winrm_xml(wizard, server, text, out);
         return;
     }
     if (wizard->args->ssh_port != 0) {
@@ -183,7 +178,7 @@ static void print_login(const struct wizard *wizard, const struct new_server *se
         wizard->group, wizard->group);
 }
 
-void new_print_group(const struct wizard *wizard, FILE *out)
+void new_print_group_xml(const struct wizard *wizard, FILE *out)
 {
     int i;
 
@@ -193,15 +188,15 @@ void new_print_group(const struct wizard *wizard, FILE *out)
             secret_names[i], wizard->group, secret_names[i]);
     }
     fprintf(out, "  <group name=\"%s\">\n", wizard->group);
-    print_resources(wizard, out);
+    print_resources_xml(wizard, out);
     if (wizard->share[0] != '\0') {
-        print_share(wizard, out);
+        print_share_xml(wizard, out);
     }
     if (wizard->has_fence) {
-        fprintf(out, "    <fence kind=\"%s\"/>\n", new_fence_kind(wizard));
+        fprintf(out, "    <fence kind=\"%s\"/>\n", new_default_fence_method(wizard));
     }
-    if (new_has_policy(wizard)) {
-        new_print_policy(wizard, out);
+    if (new_uses_nlb_policy(wizard)) {
+        new_print_smartermail_policy_xml(wizard, out);
     } else if (wizard->share[0] != '\0' && !wizard->share_mounted) {
         fprintf(out, "    <policy><set name=\"share_mounted\" value=\"false\"/></policy>\n");
     }
@@ -209,14 +204,14 @@ void new_print_group(const struct wizard *wizard, FILE *out)
         fprintf(
             out, "    <node name=\"%s\" address=\"%s\" priority=\"%d\">\n      ",
             wizard->server[i].name, wizard->server[i].address, i + 1);
-        print_login(wizard, &wizard->server[i], out);
+        print_ssh_or_winrm_xml(wizard, &wizard->server[i], out);
         fprintf(out, "\n    </node>\n");
     }
     fprintf(out, "  </group>\n");
 }
 
-/* malloc'd; NULL with an error. */
-static char *text_of_file(struct wizard *wizard, const char *path)
+/* Returns the file's contents, malloc'd. On failure, sets the error and returns NULL. */
+static char *read_text_file(struct wizard *wizard, const char *path)
 {
     FILE *file = fopen(path, "re");
     char *text = NULL;
@@ -233,7 +228,7 @@ static char *text_of_file(struct wizard *wizard, const char *path)
     return text;
 }
 
-static bool write_text(struct wizard *wizard, const char *path, const char *text)
+static bool write_text_file(struct wizard *wizard, const char *path, const char *text)
 {
     return save_file(path, text, strlen(text)) ||
            new_fail(wizard, BATON_IO, "%s can't be written: %s", path, strerror(errno));
@@ -247,7 +242,7 @@ bool new_write_secret(struct wizard *wizard, const char *path, const char *text)
     if (!ok) {
         baton_fail(
             &wizard->error, BATON_IO, "%s can't be written: %s%s", path, strerror(errno),
-            errno == EEXIST ? ". Remove it, or take another name for the group" : "");
+            errno == EEXIST ? ". Remove it, or choose another name for the group" : "");
     }
     if (fd >= 0) {
         close(fd);
@@ -258,10 +253,10 @@ bool new_write_secret(struct wizard *wizard, const char *path, const char *text)
     return ok;
 }
 
-/* The group is put in as text, so that the rest of the file stays byte for byte. */
-static bool write_draft(struct wizard *wizard)
+/* Writes the draft configuration. The group is inserted as text to keep all other bytes intact. */
+static bool write_draft_config(struct wizard *wizard)
 {
-    char *old = wizard->existing != NULL ? text_of_file(wizard, wizard->file)
+    char *old = wizard->existing != NULL ? read_text_file(wizard, wizard->file)
                                          : strdup("<baton>\n  <log to=\"journald\"/>\n</baton>\n");
     const char *end = NULL, *at;
     char *text = NULL;
@@ -276,41 +271,43 @@ static bool write_draft(struct wizard *wizard)
     for (at = old; (at = strstr(at, END_TAG)) != NULL; at++) {
         end = at;
     }
-    end = end != NULL ? end : old; /* The check of the draft says what is wrong then. */
+    end = end != NULL ? end : old; /* If the XML end tag is missing, loading the file reports it. */
     out = open_memstream(&text, &len);
     fwrite(old, 1, (size_t)(end - old), out);
-    new_print_group(wizard, out);
+    new_print_group_xml(wizard, out);
     fputs(end, out);
     fclose(out);
-    ok = write_text(wizard, wizard->draft, text);
+    ok = write_text_file(wizard, wizard->draft, text);
     if (ok && stat(wizard->file, &status) == 0 &&
         (chown(wizard->draft, status.st_uid, status.st_gid) != 0 ||
          chmod(wizard->draft, status.st_mode & 0777) != 0)) {
         ok = new_fail(
-            wizard, BATON_IO, "%s can't get its owner: %s", wizard->draft, strerror(errno));
+            wizard, BATON_IO, "can't set the owner and mode of %s: %s", wizard->draft,
+            strerror(errno));
     }
     free(text);
     free(old);
     return ok;
 }
 
-/* A key that is there is used: an earlier run may have put it on the servers. */
-static bool make_key(struct wizard *wizard)
+/* Generates the ssh key unless it exists: an earlier run may have installed it on the servers. */
+static bool generate_ssh_key(struct wizard *wizard)
 {
-    char *comment = text_format("baton-%s", wizard->group);
+    char *comment = text_format_alloc("baton-%s", wizard->group);
     const char *argv[] = {"ssh-keygen", "-qted25519", "-N",        "",  "-C",
                           comment,      "-f",         wizard->key, NULL};
     struct new_output output;
     bool ok;
 
     wizard->key_made = access(wizard->key, F_OK) != 0;
-    ok = !wizard->key_made || new_run(argv, NULL, &output) ||
-         new_fail(wizard, BATON_IO, "%s can't be made: %s", wizard->key, output.complaint);
+    ok = !wizard->key_made || new_run_program(argv, NULL, &output) ||
+         new_fail(
+             wizard, BATON_IO, "can't create the ssh key %s: %s", wizard->key, output.last_error);
     free(comment);
     return ok;
 }
 
-static bool give_to_batond(struct wizard *wizard, const char *path)
+static bool chown_to_batond(struct wizard *wizard, const char *path)
 {
     struct passwd entry, *user = NULL;
     char buffer[4096];
@@ -320,61 +317,61 @@ static bool give_to_batond(struct wizard *wizard, const char *path)
     if (config_load(wizard->draft, &config, &wizard->error) != BATON_OK) {
         return false;
     }
-    context_name_user(config);
+    context_infer_daemon_user(config);
     if (config->user != NULL &&
         getpwnam_r(config->user, &entry, buffer, sizeof buffer, &user) != 0) {
         user = NULL;
     }
     ok = user == NULL || chown(path, user->pw_uid, user->pw_gid) == 0 ||
          new_fail(
-             wizard, BATON_IO, "%s can't be given to %s: %s", path, config->user, strerror(errno));
+             wizard, BATON_IO, "can't change the owner of %s to %s: %s", path, config->user,
+             strerror(errno));
     config_free(config);
     return ok;
 }
 
-static bool write_windows_files(struct wizard *wizard)
+static bool write_passwords_and_config(struct wizard *wizard)
 {
     const char *passwords[] = {wizard->password, wizard->share_password};
-    char *folder = folder_of(wizard->file);
     bool ok = true;
 
     for (int i = 0; ok && i < count_secrets(wizard); i++) {
-        char *path = text_format("%s/%s-%s.secret", folder, wizard->group, secret_names[i]);
+        char *path =
+            text_format_alloc("%s/%s-%s.secret", wizard->folder, wizard->group, secret_names[i]);
 
         ok = new_write_secret(wizard, path, passwords[i]);
         wizard->password_file[i] = ok ? strdup(path) : NULL;
         free(path);
     }
-    free(folder);
-    ok = ok && write_draft(wizard);
+    ok = ok && write_draft_config(wizard);
     for (int i = 0; ok && i < count_secrets(wizard); i++) {
-        ok = give_to_batond(wizard, wizard->password_file[i]);
+        ok = chown_to_batond(wizard, wizard->password_file[i]);
     }
     return ok;
 }
 
-static bool write_ssh_files(struct wizard *wizard)
+static bool write_ssh_files_and_config(struct wizard *wizard)
 {
-    char *trusted = text_format("%s/known_hosts", wizard->folder),
-         *hosts = text_of_file(wizard, trusted);
+    char *hosts = read_text_file(wizard, wizard->temp_hosts);
     bool ok;
 
     wizard->known_hosts_made = access(wizard->known_hosts, F_OK) != 0;
-    ok = hosts != NULL && make_key(wizard) && write_text(wizard, wizard->known_hosts, hosts) &&
-         write_draft(wizard) && give_to_batond(wizard, wizard->key);
+    ok = hosts != NULL && generate_ssh_key(wizard) &&
+         write_text_file(wizard, wizard->known_hosts, hosts) && write_draft_config(wizard) &&
+         chown_to_batond(wizard, wizard->key);
     free(hosts);
-    free(trusted);
     return ok;
 }
 
-bool new_write_files(struct wizard *wizard)
+bool new_write_config_and_credentials(struct wizard *wizard)
 {
     umask(022); /* batond must read these files, and refuses them if others can write them. */
-    return wizard->on_windows ? write_windows_files(wizard) : write_ssh_files(wizard);
+    return wizard->on_windows ? write_passwords_and_config(wizard)
+                              : write_ssh_files_and_config(wizard);
 }
 
-/* If the configuration is a link, the link stays. */
-bool new_install_draft(struct wizard *wizard)
+/* Renames the draft to the configuration file. If that is a symlink, replaces its target. */
+bool new_install_draft_config(struct wizard *wizard)
 {
     char path[PATH_MAX];
 
@@ -382,7 +379,7 @@ bool new_install_draft(struct wizard *wizard)
            new_fail(wizard, BATON_IO, "%s can't be written: %s", wizard->file, strerror(errno));
 }
 
-void new_remove_files(struct wizard *wizard)
+void new_remove_created_files(struct wizard *wizard)
 {
     unlink(wizard->draft);
     for (int i = 0; i < 2 && wizard->password_file[i] != NULL; i++) {

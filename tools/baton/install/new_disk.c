@@ -1,34 +1,35 @@
-/* The disk of `baton new`: a device that all servers see, a logical volume, or a DRBD device. */
+/* Validates the disk for `baton new`: a shared device, a logical volume or a DRBD device. */
 #include "new.h"
 
 #include "base/text.h"
 
 #include <string.h>
 
-static bool take_path(struct wizard *wizard, const char *answer, char *path, const char *example)
+static bool set_absolute_path(
+    struct wizard *wizard, const char *answer, char *path, const char *example)
 {
     text_copy(path, NEW_WORD_SIZE, answer);
     return (answer[0] == '/' && answer[1] != '\0' && strlen(answer) < NEW_WORD_SIZE) ||
            new_fail(wizard, BATON_INVALID, "%s is not an absolute path, like %s", answer, example);
 }
 
-static bool check_device(struct wizard *wizard, const struct new_server *server)
+static bool check_same_disk_on_server(struct wizard *wizard, const struct new_server *server)
 {
-    const char *identity = new_fact(server, "identity", 0);
+    const char *identity = new_get_server_property(server, "identity", 0);
 
     if (identity == NULL) {
         return new_fail(
             wizard, BATON_REFUSED, "%s has no device %s with a file system", server->name,
             wizard->device);
     }
-    if (!new_has_fact(wizard->server, "identity", identity)) {
+    if (!new_has_server_property(wizard->server, "identity", identity)) {
         return new_fail(
             wizard, BATON_REFUSED,
             "%s is not the same disk on %s and on %s. Name it by /dev/disk/by-id, or mirror the "
             "disks: see baton-drbd(7)",
             wizard->device, wizard->server[0].name, server->name);
     }
-    return !new_has_fact(server, "system-id", "no") ||
+    return !new_has_server_property(server, "system-id", "no") ||
            new_fail(
                wizard, BATON_REFUSED,
                "the volume group of %s has no system ID, so every server activates it at boot. See "
@@ -36,37 +37,46 @@ static bool check_device(struct wizard *wizard, const struct new_server *server)
                wizard->device);
 }
 
-const char *new_disk_fact(const struct wizard *wizard, const char *kind)
+const char *new_get_disk_property(const struct wizard *wizard, const char *kind)
 {
     const char *fact = NULL;
 
     for (int i = 0; fact == NULL && i < wizard->n_servers; i++) {
-        fact = new_fact(&wizard->server[i], kind, 0);
+        fact = new_get_server_property(&wizard->server[i], kind, 0);
     }
     return fact;
 }
 
-bool new_take_device(struct wizard *wizard, const char *answer)
+bool new_inspect_and_set_disk(struct wizard *wizard, const char *answer)
 {
-    if (!take_path(wizard, answer, wizard->device, "/dev/sdb")) {
+    static const char *const kinds[] = {"identity", "drbd",   "volume-group", "system-id",
+                                        "fstype",   "target", "in-use",       "serial"};
+
+    if (!set_absolute_path(wizard, answer, wizard->device, "/dev/sdb")) {
         return false;
     }
     for (int i = 0; i < wizard->n_servers; i++) {
         struct new_server *server = &wizard->server[i];
 
-        if (!new_look_at_disk(wizard, server) || !check_device(wizard, server)) {
+        for (size_t j = 0; j < sizeof kinds / sizeof kinds[0]; j++) {
+            json_object_del(server->facts, kinds[j]);
+        }
+        if (!new_inspect_server(
+                wizard, server, "inspect the disk", "report_disk", wizard->device, "") ||
+            !check_same_disk_on_server(wizard, server)) {
             return false;
         }
-        server->has_disk = new_has_fact(server, "in-use", "yes");
+        server->has_disk = new_has_server_property(server, "in-use", "yes");
     }
-    if (new_disk_fact(wizard, "drbd") == NULL && new_disk_fact(wizard, "serial") == NULL) {
+    if (new_get_disk_property(wizard, "drbd") == NULL &&
+        new_get_disk_property(wizard, "serial") == NULL) {
         fprintf(
             wizard->out,
             "warning: Baton can't tell whether %s is one disk, or a clone on each server. Make "
             "sure that it is shared.\n",
             wizard->device);
     }
-    return new_disk_fact(wizard, "fstype") != NULL ||
+    return new_get_disk_property(wizard, "fstype") != NULL ||
            new_fail(
                wizard, BATON_REFUSED,
                "no server can read a file system on %s. Make one, or activate the volume on one "
@@ -74,26 +84,27 @@ bool new_take_device(struct wizard *wizard, const char *answer)
                wizard->device);
 }
 
-/* Baton would mount the disk over the data that a running service uses. */
-bool new_take_directory(struct wizard *wizard, const char *answer)
+/* Validates the mount point. Refuses if Baton would mount the disk over data that is in use. */
+bool new_set_mount_point(struct wizard *wizard, const char *answer)
 {
-    if (!take_path(wizard, answer, wizard->directory, "/srv/data")) {
+    if (!set_absolute_path(wizard, answer, wizard->directory, "/srv/data")) {
         return false;
     }
     for (int i = 0; i < wizard->n_servers; i++) {
         const struct new_server *server = &wizard->server[i];
-        const char *target = new_fact(server, "target", 0);
+        const char *target = new_get_server_property(server, "target", 0);
 
-        if (target != NULL && !new_has_fact(server, "target", answer)) {
-            return new_fail(
-                wizard, BATON_REFUSED, "%s is mounted on %s on %s. Name that, or unmount it",
-                wizard->device, target, server->name);
-        }
-        if (server->runs && new_disk_fact(wizard, "target") == NULL) {
+        if (target != NULL && !new_has_server_property(server, "target", answer)) {
             return new_fail(
                 wizard, BATON_REFUSED,
-                "%s runs on %s without %s. Stop it, and move its data to that disk", wizard->unit,
-                server->name, wizard->device);
+                "%s is mounted on %s on %s. Give that directory, or unmount the device",
+                wizard->device, target, server->name);
+        }
+        if (server->runs && new_get_disk_property(wizard, "target") == NULL) {
+            return new_fail(
+                wizard, BATON_REFUSED,
+                "%s runs on %s, but %s is not mounted. Stop it, and move its data to that disk",
+                wizard->unit, server->name, wizard->device);
         }
     }
     return true;

@@ -1,47 +1,48 @@
-/* What `baton new` finds out and says about fences. */
+/* Checks which fences are possible for `baton new`, and prints advice about them. */
 #include "new.h"
 
 #include "base/embed.h"
 #include "base/text.h"
-#include "config/config.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* The watcher's own checks, so that nothing is offered that the watcher would refuse. */
+/* The self-fencing watcher's scripts, embedded to test whether a server meets their
+ * requirements. */
 EMBED_TEXT(new_watcher_common_sh, BATON_WATCHER_COMMON_SH);
 EMBED_TEXT(new_watcher_arm_sh, BATON_WATCHER_ARM_SH);
 
-/* `obstacle` is empty if self-fencing is possible. */
-static bool find_obstacle(struct wizard *wizard, char *obstacle, size_t size)
+/* Stores in `obstacle` why self-fencing is impossible, or "" if it is possible. */
+static bool find_self_fencing_obstacle(struct wizard *wizard, char *obstacle, size_t size)
 {
-    char *script = text_format("%s%s", new_watcher_common_sh, new_watcher_arm_sh);
+    char *script = text_format_alloc("%s%s", new_watcher_common_sh, new_watcher_arm_sh);
     bool ok = true;
 
     text_copy(obstacle, size, wizard->share[0] == '\0' ? "the group has no share" : "");
-    /* On Windows only preflight's trial shows whether the watcher can run. */
+    /* Skip Windows servers: only preflight can test whether self-fencing works there. */
     for (int i = 0; ok && obstacle[0] == '\0' && !wizard->on_windows && i < wizard->n_servers;
          i++) {
         struct new_server *server = &wizard->server[i];
         const char *refusal, *file_server;
 
-        ok = new_look_at_fencing(wizard, server, script);
-        refusal = new_fact(server, "obstacle", 0);
-        file_server = new_fact(server, "file-server", 0);
+        ok = new_inspect_server(
+            wizard, server, "check self-fencing", "report_fencing", wizard->share, script);
+        refusal = new_get_server_property(server, "obstacle", 0);
+        file_server = new_get_server_property(server, "file-server", 0);
         if (refusal != NULL) {
             snprintf(obstacle, size, "%s: %s", server->name, refusal);
-        } else if (file_server != NULL && config_is_own_address(file_server)) {
-            text_copy(obstacle, size, "the controller's machine serves the share");
+        } else if (file_server != NULL && config_is_local_interface_address(file_server)) {
+            text_copy(obstacle, size, "the share's file server is the controller's own machine");
         }
     }
     free(script);
     return ok;
 }
 
-static void recommend_hypervisor(const struct wizard *wizard)
+static void recommend_hypervisor_fence(const struct wizard *wizard)
 {
     for (int i = 0; i < wizard->n_servers; i++) {
-        const char *hypervisor = new_fact(&wizard->server[i], "hypervisor", 0);
+        const char *hypervisor = new_get_server_property(&wizard->server[i], "hypervisor", 0);
 
         if (hypervisor != NULL) {
             fprintf(
@@ -56,56 +57,54 @@ static void recommend_hypervisor(const struct wizard *wizard)
     }
 }
 
-const char *new_fence_kind(const struct wizard *wizard)
+const char *new_default_fence_method(const struct wizard *wizard)
 {
     return wizard->shape == NEW_PROXY ? "arp" : "self";
 }
 
-bool new_take_fence(struct wizard *wizard, const char *answer)
+bool new_parse_fence_answer(struct wizard *wizard, const char *answer)
 {
-    wizard->has_fence = strcmp(answer, new_fence_kind(wizard)) == 0 ||
+    wizard->has_fence = strcmp(answer, new_default_fence_method(wizard)) == 0 ||
                         strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
     return wizard->has_fence || strcmp(answer, NEW_NONE) == 0 || strcasecmp(answer, "n") == 0 ||
            strcasecmp(answer, "no") == 0 ||
            new_fail(
                wizard, BATON_INVALID,
-               "%s is not an answer here: give %s (or y) or " NEW_NONE " (or n). Other fences "
+               "%s is not a valid answer: give %s (or y) or " NEW_NONE " (or n). Other fences "
                "are added to the configuration: see baton-fencing(7)",
-               answer, new_fence_kind(wizard));
+               answer, new_default_fence_method(wizard));
 }
 
-bool new_offer_fence(struct wizard *wizard, bool *offered)
+bool new_check_and_explain_fencing(struct wizard *wizard, bool *offered)
 {
     char obstacle[2 * NEW_WORD_SIZE];
 
     if (wizard->shape == NEW_PROXY) {
         fprintf(
-            wizard->out,
-            "With the ARP fence (--fence arp) the standby takes the address when nobody answers "
-            "for it, as with keepalived.\n"
-            "The price: a server that was only unplugged has the address too, until Baton reaches "
-            "it again.\n");
+            wizard->out, "With the ARP fence (--fence arp) the standby takes the address when no "
+                         "machine answers for it, as with keepalived.\n"
+                         "The drawback: a server that was only unplugged keeps the address too, "
+                         "until Baton reaches it again.\n");
         *offered = true;
         return true;
     }
-    recommend_hypervisor(wizard);
+    recommend_hypervisor_fence(wizard);
     if (!wizard->has_fence && (wizard->args->fence != NULL || wizard->share[0] == '\0')) {
         return true;
     }
-    if (!find_obstacle(wizard, obstacle, sizeof obstacle)) {
+    if (!find_self_fencing_obstacle(wizard, obstacle, sizeof obstacle)) {
         return false;
     }
     *offered = obstacle[0] == '\0';
     if (*offered) {
         fprintf(
             wizard->out,
-            "With self-fencing (--fence self) the standby replaces a dead server without a "
-            "person.\n"
-            "The price: the active server %s when it has reached neither batond nor the share for "
-            "20 seconds%s.\n",
+            "With self-fencing (--fence self) the standby replaces a dead server automatically.\n"
+            "The drawback: the active server %s when it has reached neither batond nor the share "
+            "for 20 seconds%s.\n",
             wizard->on_windows ? "kills the service" : "resets itself, as in a power cut,",
-            wizard->on_windows ? ". baton-fencing(7) says what that does not cover on Windows"
-                               : ", or when its stop fails");
+            wizard->on_windows ? ". baton-fencing(7) describes the limits of this on Windows"
+                               : ", or when it fails to stop the service");
     } else if (wizard->has_fence) {
         return new_fail(
             wizard, BATON_REFUSED, "self-fencing is not possible: %s. Leave out --fence self",
@@ -116,7 +115,7 @@ bool new_offer_fence(struct wizard *wizard, bool *offered)
     return true;
 }
 
-void new_print_fencing(const struct wizard *wizard)
+void new_print_fence_summary(const struct wizard *wizard)
 {
     if (wizard->has_fence && wizard->shape == NEW_PROXY) {
         fprintf(
@@ -129,9 +128,8 @@ void new_print_fencing(const struct wizard *wizard)
             wizard->group);
     } else {
         fprintf(
-            wizard->out,
-            "The group has no fence: if the active server goes silent, the standby does not take "
-            "over until that server answers again, or you run baton confirm-stopped. See "
-            "baton-fencing(7).\n");
+            wizard->out, "The group has no fence: if the active server stops answering, the "
+                         "standby does not take over until that server answers again, or you run "
+                         "baton confirm-stopped. See baton-fencing(7).\n");
     }
 }

@@ -1,4 +1,4 @@
-/* The questions of `baton new`. A flag's value and a typed answer go through the same function. */
+/* The questions of `baton new`. The same code validates option values and typed answers. */
 #include "new.h"
 
 #include "base/names.h"
@@ -13,14 +13,14 @@
 
 #define ALNUM "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 
-/* ---- The terminal ------------------------------------------------------------------------ */
+/* ---- Prompts on the terminal ---- */
 
-bool new_can_ask(const struct wizard *wizard)
+bool new_can_prompt(const struct wizard *wizard)
 {
     return !wizard->args->json && isatty(STDIN_FILENO) == 1;
 }
 
-/* Signals are let in only while it waits: one that came just before a read would be slept over. */
+/* Waits for input. Signals are unblocked only inside ppoll, so that none is missed. */
 static bool wait_for_line(void)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
@@ -29,7 +29,7 @@ static bool wait_for_line(void)
 
     sigfillset(&all);
     sigprocmask(SIG_BLOCK, &all, &before);
-    typed = !new_stopped && ppoll(&input, 1, NULL, &before) > 0;
+    typed = !new_interrupted && ppoll(&input, 1, NULL, &before) > 0;
     sigprocmask(SIG_SETMASK, &before, NULL);
     return typed;
 }
@@ -39,28 +39,28 @@ static bool read_answer(struct wizard *wizard, char *line, size_t size)
     ssize_t got;
 
     fflush(wizard->out);
-    got = wait_for_line() ? read(STDIN_FILENO, line, size - 1) : -1; /* One line at a time. */
+    got = wait_for_line() ? read(STDIN_FILENO, line, size - 1) : -1;
     if (got <= 0) {
         fputc('\n', wizard->out);
-        return new_fail(wizard, BATON_REFUSED, "the input ended before the answer");
+        return new_fail(wizard, BATON_REFUSED, "the input ended before the question was answered");
     }
     line[got] = '\0';
     line[strcspn(line, "\r\n")] = '\0';
     return true;
 }
 
-static bool needs_flag(struct wizard *wizard, const char *question, const char *flag)
+static bool report_missing_option(struct wizard *wizard, const char *question, const char *flag)
 {
     return new_fail(
         wizard, BATON_INVALID, "%s Answer with %s, or run baton new on a terminal", question, flag);
 }
 
-bool new_ask_yes(struct wizard *wizard, const char *question, const char *flag)
+bool new_prompt_yes_no(struct wizard *wizard, const char *question, const char *flag)
 {
     char line[NEW_WORD_SIZE];
 
-    if (!new_can_ask(wizard)) {
-        return needs_flag(wizard, question, flag);
+    if (!new_can_prompt(wizard)) {
+        return report_missing_option(wizard, question, flag);
     }
     fprintf(wizard->out, "%s [y/N] ", question);
     return read_answer(wizard, line, sizeof line) &&
@@ -68,7 +68,7 @@ bool new_ask_yes(struct wizard *wizard, const char *question, const char *flag)
             new_fail(wizard, BATON_REFUSED, "the answer was no"));
 }
 
-char *new_ask_password(struct wizard *wizard, const char *question)
+char *new_prompt_password(struct wizard *wizard, const char *question)
 {
     struct termios before, hidden;
     char line[1024];
@@ -86,25 +86,25 @@ char *new_ask_password(struct wizard *wizard, const char *question)
 
 struct question {
     const char *text, *flag;
-    const char *given;      /* By the flag, or NULL. */
-    const char *suggestion; /* What Enter answers, or NULL. */
-    const char *fallback;   /* With --yes, or without a terminal. NULL: nothing is guessed. */
-    bool (*take)(struct wizard *wizard, const char *answer);
+    const char *given;      /* The value of the option, or NULL. */
+    const char *suggestion; /* The default if only Enter is pressed, or NULL. */
+    const char *fallback;   /* The default with --yes or without a terminal; NULL: none. */
+    bool (*set)(struct wizard *wizard, const char *answer);
 };
 
-/* A person whose answer is wrong hears why, and is asked again. */
-static bool ask_question(struct wizard *wizard, const struct question *question)
+/* Gets the answer from the option, the default or a prompt; prompts again after invalid input. */
+static bool get_answer_from_option_or_prompt(struct wizard *wizard, const struct question *question)
 {
     char line[4096];
 
     if (question->given != NULL) {
-        return question->take(wizard, question->given);
+        return question->set(wizard, question->given);
     }
-    if (question->fallback != NULL && (wizard->args->yes || !new_can_ask(wizard))) {
-        return question->take(wizard, question->fallback);
+    if (question->fallback != NULL && (wizard->args->yes || !new_can_prompt(wizard))) {
+        return question->set(wizard, question->fallback);
     }
-    if (!new_can_ask(wizard)) {
-        return needs_flag(wizard, question->text, question->flag);
+    if (!new_can_prompt(wizard)) {
+        return report_missing_option(wizard, question->text, question->flag);
     }
     for (;;) {
         char *answer;
@@ -124,21 +124,22 @@ static bool ask_question(struct wizard *wizard, const struct question *question)
         if (len == 0 && question->suggestion == NULL) {
             continue;
         }
-        if (question->take(wizard, len > 0 ? answer : question->suggestion)) {
+        if (question->set(wizard, len > 0 ? answer : question->suggestion)) {
             return true;
         }
         fprintf(wizard->out, "%s\n", wizard->error.text);
     }
 }
 
-/* It begins with a letter or a digit, so no program takes it for an option. */
-static bool is_word(const char *text, const char *allowed, size_t size)
+/* Checks the length and characters of a name. The first must be a letter or digit, so that no
+ * program mistakes the name for an option. */
+static bool is_valid_name(const char *text, const char *allowed, size_t size)
 {
     return text[0] != '\0' && strchr(ALNUM, text[0]) != NULL && strlen(text) < size &&
            text[strspn(text, allowed)] == '\0';
 }
 
-/* ---- Servers ----------------------------------------------------------------------------- */
+/* ---- Questions about the servers ---- */
 
 static bool add_server(struct wizard *wizard, const char *host)
 {
@@ -149,7 +150,7 @@ static bool add_server(struct wizard *wizard, const char *host)
     if (wizard->n_servers == SITE_NODES_MAX) {
         return new_fail(wizard, BATON_INVALID, "a group has %d servers at most", SITE_NODES_MAX);
     }
-    if (!is_word(host, ALNUM ".-_:", sizeof server->host)) {
+    if (!is_valid_name(host, ALNUM ".-_:", sizeof server->host)) {
         return new_fail(
             wizard, BATON_INVALID,
             "%s is not a host name or address; give the user name separately", host);
@@ -168,7 +169,7 @@ static bool add_server(struct wizard *wizard, const char *host)
     return true;
 }
 
-static bool take_servers(struct wizard *wizard, const char *answer)
+static bool set_servers(struct wizard *wizard, const char *answer)
 {
     char *list = strdup(answer), *rest, *host = strtok_r(list, ", ", &rest);
 
@@ -182,50 +183,56 @@ static bool take_servers(struct wizard *wizard, const char *answer)
             new_fail(wizard, BATON_INVALID, "name two servers or more, like 10.9.0.1,10.9.0.2"));
 }
 
-static bool check_user(struct wizard *wizard, const char *name)
+static bool check_user_name(struct wizard *wizard, const char *name)
 {
     return (wizard->on_windows ? name[0] != '\0' && strlen(name) < NEW_WORD_SIZE
-                               : is_word(name, ALNUM ".-_@\\", NEW_WORD_SIZE)) ||
+                               : is_valid_name(name, ALNUM ".-_@\\", NEW_WORD_SIZE)) ||
            new_fail(wizard, BATON_INVALID, "%s is not a user name", name);
 }
 
-static bool take_user(struct wizard *wizard, const char *answer)
+static bool set_login_user(struct wizard *wizard, const char *answer)
 {
     text_copy(wizard->user, sizeof wizard->user, answer);
-    return check_user(wizard, answer);
+    return check_user_name(wizard, answer);
 }
 
-/* malloc'd; NULL with an error. */
-static char *ask_windows_password(struct wizard *wizard, const char *user, const char *flag)
+/* Prompts for a password and returns it malloc'd. On failure, sets the error and returns NULL. */
+static char *prompt_windows_password(struct wizard *wizard, const char *user, const char *flag)
 {
     char question[2 * NEW_WORD_SIZE];
 
-    snprintf(question, sizeof question, "Password of %s%s", user, new_can_ask(wizard) ? "" : "?");
-    if (new_can_ask(wizard)) {
-        return new_ask_password(wizard, question);
+    snprintf(
+        question, sizeof question, "Password of %s%s", user, new_can_prompt(wizard) ? "" : "?");
+    if (new_can_prompt(wizard)) {
+        return new_prompt_password(wizard, question);
     }
-    needs_flag(wizard, question, flag);
+    report_missing_option(wizard, question, flag);
     return NULL;
 }
 
-/* A node is named as the server calls itself. Clones often share a name; then it is numbered. */
-static bool meet_server(struct wizard *wizard, struct new_server *server)
+/* Logs in to a server, inspects it, and names the node after its host name. Cloned servers often
+ * share a host name, so a duplicate gets a number. */
+static bool log_in_and_inspect_server(struct wizard *wizard, struct new_server *server)
 {
     const struct new_server *other;
     const char *name;
 
     if (wizard->on_windows) {
-        fprintf(wizard->out, "Looking at %s.\n", server->host);
+        fprintf(wizard->out, "Inspecting %s.\n", server->host);
     }
-    if ((!wizard->on_windows && !(new_trust_host(wizard, server) && new_log_in(wizard, server))) ||
-        !new_look_at_server(wizard, server)) {
+    server->facts = json_object();
+    if ((!wizard->on_windows &&
+         !(new_verify_host_key(wizard, server) && new_log_in(wizard, server))) ||
+        !new_inspect_server(wizard, server, "list the services", "report_server", "", "")) {
         return false;
     }
-    name = new_fact(server, "name", 0);
-    name = name != NULL && is_word(name, ALNUM "-_", sizeof server->name - 4) ? name : "server";
+    name = new_get_server_property(server, "name", 0);
+    name =
+        name != NULL && is_valid_name(name, ALNUM "-_", sizeof server->name - 4) ? name : "server";
     text_copy(server->name, sizeof server->name, name);
     for (other = wizard->server; other < server; other++) {
-        if (new_has_ip(server, other->address) || strcmp(server->address, other->address) == 0) {
+        if (new_server_has_ip(server, other->address) ||
+            strcmp(server->address, other->address) == 0) {
             return new_fail(
                 wizard, BATON_INVALID, "%s and %s are the same machine. Name each server once",
                 other->host, server->host);
@@ -239,7 +246,7 @@ static bool meet_server(struct wizard *wizard, struct new_server *server)
     return true;
 }
 
-static bool ask_servers(struct wizard *wizard)
+static bool prompt_servers_and_log_in(struct wizard *wizard)
 {
     const char *user = getenv("SUDO_USER") != NULL ? getenv("SUDO_USER") : "root";
     struct question servers = {
@@ -248,35 +255,36 @@ static bool ask_servers(struct wizard *wizard)
         wizard->args->servers,
         NULL,
         NULL,
-        take_servers};
-    struct question login = {"Log in as whom (root, or a user with sudo)?",
-                             "--user",
-                             wizard->args->user,
-                             user,
-                             user,
-                             take_user};
-    bool ok = ask_question(wizard, &servers);
+        set_servers};
+    struct question login = {
+        "Log in as whom (root, or a user with sudo)?",
+        "--user",
+        wizard->args->user,
+        user,
+        user,
+        set_login_user};
+    bool ok = get_answer_from_option_or_prompt(wizard, &servers);
     int i;
 
-    wizard->on_windows = ok && new_has_winrm(wizard);
+    wizard->on_windows = ok && new_should_use_winrm(wizard);
     if (wizard->on_windows) {
         login.text = "These are Windows servers. As which administrator shall Baton log in?";
         login.suggestion = login.fallback = NULL;
     }
-    ok = ok && ask_question(wizard, &login);
+    ok = ok && get_answer_from_option_or_prompt(wizard, &login);
     if (ok && wizard->on_windows && wizard->password == NULL) {
-        wizard->password = ask_windows_password(wizard, wizard->user, "--password-file");
+        wizard->password = prompt_windows_password(wizard, wizard->user, "--password-file");
         ok = wizard->password != NULL;
     }
     for (i = 0; ok && i < wizard->n_servers; i++) {
-        ok = meet_server(wizard, &wizard->server[i]);
+        ok = log_in_and_inspect_server(wizard, &wizard->server[i]);
     }
     return ok;
 }
 
-/* ---- The shape --------------------------------------------------------------------------- */
+/* ---- The question about the shape of the service ---- */
 
-static bool take_shape(struct wizard *wizard, const char *answer)
+static bool set_share_disk_or_proxy_mode(struct wizard *wizard, const char *answer)
 {
     static const char *const names[] = {
         [NEW_SHARE] = "share", [NEW_DISK] = "disk", [NEW_PROXY] = "proxy"};
@@ -285,47 +293,49 @@ static bool take_shape(struct wizard *wizard, const char *answer)
     for (wizard->shape = NEW_SHARE; strcmp(answer, names[wizard->shape]) != 0; wizard->shape++) {
         if (wizard->shape == NEW_PROXY) {
             return new_fail(
-                wizard, BATON_INVALID, "%s is not a shape: give share, disk or proxy", answer);
+                wizard, BATON_INVALID, "%s is not a valid --shape: it must be share, disk or proxy",
+                answer);
         }
     }
     if (wizard->shape != NEW_DISK && (args->device != NULL || args->directory != NULL)) {
-        return new_fail(wizard, BATON_INVALID, "--device and --directory need the shape disk");
+        return new_fail(wizard, BATON_INVALID, "--device and --directory need --shape disk");
     }
     return wizard->shape == NEW_SHARE || args->share == NULL ||
            strcmp(args->share, NEW_NONE) == 0 ||
-           new_fail(wizard, BATON_INVALID, "--share needs the shape share");
+           new_fail(wizard, BATON_INVALID, "--share needs --shape share");
 }
 
-/* An option of one shape answers this question too. */
-static bool ask_shape(struct wizard *wizard)
+/* Asks whether the service uses a share, a disk, or is a proxy, unless an option implies it. */
+static bool prompt_share_disk_or_proxy(struct wizard *wizard)
 {
     const struct args *args = wizard->args;
     const char *implied = args->device != NULL ? "disk" : args->share != NULL ? "share" : NULL;
-    struct question shape = {"Which shape?", "--shape", args->shape != NULL ? args->shape : implied,
-                             "share",        "share",   take_shape};
+    struct question shape = {
+        "Which shape of service?", "--shape",           args->shape != NULL ? args->shape : implied,
+        .suggestion = "share",     .fallback = "share", .set = set_share_disk_or_proxy_mode};
 
     if (wizard->on_windows) {
-        return take_shape(wizard, shape.given != NULL ? shape.given : "share") &&
+        return set_share_disk_or_proxy_mode(wizard, shape.given != NULL ? shape.given : "share") &&
                (wizard->shape == NEW_SHARE ||
-                new_fail(wizard, BATON_INVALID, "on Windows the only shape is share"));
+                new_fail(wizard, BATON_INVALID, "on Windows, only --shape share is supported"));
     }
-    if (shape.given == NULL && !args->yes && new_can_ask(wizard)) {
+    if (shape.given == NULL && !args->yes && new_can_prompt(wizard)) {
         fprintf(
-            wizard->out, "Baton guards these shapes:\n"
+            wizard->out, "Baton supports these shapes of service:\n"
                          "  share  a service whose data are in a directory that all servers mount\n"
                          "  disk   a service on a disk that moves with it: a SAN, LVM or DRBD\n"
                          "  proxy  an address in front of a proxy that runs on all servers\n");
     }
-    return ask_question(wizard, &shape);
+    return get_answer_from_option_or_prompt(wizard, &shape);
 }
 
-/* ---- The service ------------------------------------------------------------------------- */
+/* ---- Questions about the service ---- */
 
-/* In <resources>, or in a setting of its policy. */
-static bool names_unit(const struct config_group *group, const char *unit)
+/* Returns whether the group's configuration names the systemd unit or Windows service. */
+static bool group_manages_service(const struct config_group *group, const char *unit)
 {
     for (int i = 0; i < group->n_resources; i++) {
-        const char *name = site_attribute(&group->resource[i], "name");
+        const char *name = site_get_element_attribute(&group->resource[i], "name");
 
         if (name != NULL && strcmp(name, unit) == 0) {
             return true;
@@ -340,16 +350,17 @@ static bool names_unit(const struct config_group *group, const char *unit)
            strstr(group->policy_file, "smartermail") != NULL;
 }
 
-/* Two groups would start one unit on two servers. */
-static bool is_unguarded(struct wizard *wizard, const struct new_server *server)
+/* Fails if another group manages the service on this server, since it could then run twice. */
+static bool check_service_is_unmanaged(struct wizard *wizard, const struct new_server *server)
 {
     for (int i = 0; wizard->existing != NULL && i < wizard->existing->n_groups; i++) {
         const struct config_group *group = &wizard->existing->group[i];
 
         for (int j = 0; j < group->n_nodes; j++) {
-            if (names_unit(group, wizard->unit) && new_has_ip(server, group->node[j].address)) {
+            if (group_manages_service(group, wizard->unit) &&
+                new_server_has_ip(server, group->node[j].address)) {
                 return new_fail(
-                    wizard, BATON_REFUSED, "the group %s guards %s on %s already; see %s",
+                    wizard, BATON_REFUSED, "the group %s already manages %s on %s; see %s",
                     group->name, wizard->unit, server->name, wizard->file);
             }
         }
@@ -357,11 +368,11 @@ static bool is_unguarded(struct wizard *wizard, const struct new_server *server)
     return true;
 }
 
-static bool take_unit(struct wizard *wizard, const char *answer)
+static bool inspect_and_set_service(struct wizard *wizard, const char *answer)
 {
     int i;
 
-    if (!is_word(
+    if (!is_valid_name(
             answer, wizard->on_windows ? ALNUM ".-_$#() " : ALNUM ".-_@:\\", sizeof wizard->unit)) {
         return new_fail(
             wizard, BATON_INVALID, "%s is not the name of a %s", answer,
@@ -370,10 +381,13 @@ static bool take_unit(struct wizard *wizard, const char *answer)
     for (i = 0; i < wizard->n_servers; i++) {
         struct new_server *server = &wizard->server[i];
 
-        if (!new_look_at_unit(wizard, server, i == 0 ? answer : wizard->unit)) {
+        if (!new_inspect_server(
+                wizard, server, "inspect the unit", "report_unit", i == 0 ? answer : wizard->unit,
+                "")) {
             return false;
         }
-        if (!new_has_fact(server, "LoadState", "loaded") || new_fact(server, "Id", 0) == NULL) {
+        if (!new_has_server_property(server, "LoadState", "loaded") ||
+            new_get_server_property(server, "Id", 0) == NULL) {
             return new_fail(
                 wizard, BATON_REFUSED,
                 wizard->on_windows
@@ -381,28 +395,31 @@ static bool take_unit(struct wizard *wizard, const char *answer)
                     : "%s has no unit %s, or it is masked. Install it on all servers",
                 server->name, answer);
         }
-        if (new_has_fact(server, "hollow", "yes")) {
+        if (new_has_server_property(server, "hollow", "yes")) {
             return new_fail(
                 wizard, BATON_REFUSED,
                 "%s only starts other units, and stays active when they die. Name one of those; "
                 "on %s: systemctl list-units --all '%.*s@*'",
                 answer, server->name, (int)strcspn(answer, "."), answer);
         }
-        if (i == 0) { /* An alias, like redis.service, vanishes when the unit is disabled. */
-            text_copy(wizard->unit, sizeof wizard->unit, new_fact(server, "Id", 0));
+        /* Use the real name: an alias like redis.service vanishes when the unit is disabled. */
+        if (i == 0) {
+            text_copy(wizard->unit, sizeof wizard->unit, new_get_server_property(server, "Id", 0));
         }
-        server->runs = !new_has_fact(server, "ActiveState", "inactive") &&
-                       !new_has_fact(server, "ActiveState", "failed");
-        server->enabled = new_has_fact(server, "UnitFileState", "enabled");
-        if (!is_unguarded(wizard, server)) {
+        server->runs = !new_has_server_property(server, "ActiveState", "inactive") &&
+                       !new_has_server_property(server, "ActiveState", "failed");
+        server->enabled = new_has_server_property(server, "UnitFileState", "enabled");
+        if (!check_service_is_unmanaged(wizard, server)) {
             return false;
         }
     }
     return true;
 }
 
-/* Prints the facts of a kind that at least `least` servers have. Returns the first, or NULL. */
-static const char *show_found(struct wizard *wizard, const char *kind, int least, const char *title)
+/* Prints the values of the server property `kind` that at least `least` servers have. Returns the
+ * first, or NULL. */
+static const char *print_suggested_answers(
+    struct wizard *wizard, const char *kind, int least, const char *title)
 {
     json_t *counts = json_object();
     const char *fact, *first = NULL;
@@ -411,15 +428,15 @@ static const char *show_found(struct wizard *wizard, const char *kind, int least
     int i, k;
 
     for (i = 0; i < wizard->n_servers; i++) {
-        for (j = 0; (fact = new_fact(&wizard->server[i], kind, j)) != NULL; j++) {
+        for (j = 0; (fact = new_get_server_property(&wizard->server[i], kind, j)) != NULL; j++) {
             int count = 0;
 
             for (k = 0; k < wizard->n_servers; k++) {
-                count += new_has_fact(&wizard->server[k], kind, fact);
+                count += new_has_server_property(&wizard->server[k], kind, fact);
             }
             if (count >= least && json_object_get(counts, fact) == NULL) {
                 json_object_set_new(counts, fact, json_true());
-                names_append(list, sizeof list, fact);
+                names_append_with_comma(list, sizeof list, fact);
                 first = first != NULL ? first : fact;
             }
         }
@@ -431,7 +448,7 @@ static const char *show_found(struct wizard *wizard, const char *kind, int least
     return first;
 }
 
-static bool take_port(struct wizard *wizard, const char *answer)
+static bool set_probe_port(struct wizard *wizard, const char *answer)
 {
     char *end;
     long port = strtol(answer, &end, 10);
@@ -442,54 +459,50 @@ static bool take_port(struct wizard *wizard, const char *answer)
                wizard, BATON_INVALID, "%s is not a port: give 1 to 65535, or " NEW_NONE, answer);
 }
 
-/* NULL if no server has a fact of that kind about the unit. */
-static const char *port_of_unit(const struct wizard *wizard, const char *kind)
+/* Returns the service's TCP port from the server property `kind`, or NULL if no server has one. */
+static const char *find_service_port(const struct wizard *wizard, const char *kind)
 {
-    size_t j, len = strlen(wizard->unit);
-    const char *fact;
-    int i;
+    const char *port = NULL;
 
-    for (i = 0; i < wizard->n_servers; i++) {
-        for (j = 0; (fact = new_fact(&wizard->server[i], kind, j)) != NULL; j++) {
-            if (strncmp(fact, wizard->unit, len) == 0 && fact[len] == ' ') {
-                return fact + len + 1;
-            }
-        }
+    for (int i = 0; port == NULL && i < wizard->n_servers; i++) {
+        port = new_find_property_by_prefix(&wizard->server[i], kind, wizard->unit, ' ');
     }
-    return NULL;
+    return port;
 }
 
-static bool ask_service(struct wizard *wizard)
+static bool prompt_service(struct wizard *wizard)
 {
-    struct question unit = {"Which service?", "--unit", wizard->args->unit, .take = take_unit};
+    struct question unit = {
+        "Which service?", "--unit", wizard->args->unit, .set = inspect_and_set_service};
 
     if (unit.given == NULL) {
-        unit.suggestion = show_found(wizard, "unit", 1, "Services found");
-        unit.fallback = new_fact(wizard->server, "smartermail", 0);
+        unit.suggestion = print_suggested_answers(wizard, "unit", 1, "Services found");
+        unit.fallback = new_get_server_property(wizard->server, "smartermail", 0);
     }
-    if (!ask_question(wizard, &unit)) {
+    if (!get_answer_from_option_or_prompt(wizard, &unit)) {
         return false;
     }
     if (new_is_smartermail(wizard)) {
-        new_print_smartermail(wizard);
+        new_print_detected_smartermail(wizard);
     }
     return true;
 }
 
-static bool ask_port(struct wizard *wizard)
+static bool prompt_probe_port(struct wizard *wizard)
 {
     struct question port = {
-        "Which TCP port shall Baton probe?", "--port", wizard->args->port, .take = take_port};
+        "Which TCP port shall Baton probe?", "--port", wizard->args->port, .set = set_probe_port};
 
-    port.suggestion = port_of_unit(wizard, "listens");
-    port.suggestion = port.suggestion != NULL ? port.suggestion : port_of_unit(wizard, "usual");
+    port.suggestion = find_service_port(wizard, "listens");
+    port.suggestion =
+        port.suggestion != NULL ? port.suggestion : find_service_port(wizard, "usual");
     port.suggestion = port.fallback = port.suggestion != NULL ? port.suggestion : NEW_NONE;
-    return ask_question(wizard, &port);
+    return get_answer_from_option_or_prompt(wizard, &port);
 }
 
-/* ---- The rest ---------------------------------------------------------------------------- */
+/* ---- Storage, address, fence and group name ---- */
 
-static bool take_share(struct wizard *wizard, const char *answer)
+static bool set_share_path(struct wizard *wizard, const char *answer)
 {
     int i;
 
@@ -503,23 +516,26 @@ static bool take_share(struct wizard *wizard, const char *answer)
             wizard, BATON_INVALID, "%s is not an absolute path, like /srv/shared", answer);
     }
     for (i = 0; i < wizard->n_servers; i++) {
-        if (!new_look_at_share(wizard, &wizard->server[i], answer)) {
+        json_object_del(wizard->server[i].facts, "mounted");
+        if (!new_inspect_server(
+                wizard, &wizard->server[i], "use the shared directory", "report_share", answer,
+                "")) {
             return false;
         }
         wizard->share_mounted =
-            wizard->share_mounted && new_has_fact(&wizard->server[i], "mounted", "yes");
+            wizard->share_mounted && new_has_server_property(&wizard->server[i], "mounted", "yes");
     }
     text_copy(wizard->share, sizeof wizard->share, answer);
     return true;
 }
 
-/* Preflight tries it later, because that needs the share's login. */
-static bool take_windows_share(struct wizard *wizard, const char *answer)
+/* Checks only the UNC path's syntax. Preflight tests the share later, with the share's login. */
+static bool set_windows_share(struct wizard *wizard, const char *answer)
 {
     const char *name = strncmp(answer, "\\\\", 2) == 0 ? strchr(answer + 2, '\\') : NULL;
 
     wizard->share_mounted = true;
-    if (strcmp(answer, NEW_NONE) == 0 && !new_has_policy(wizard)) {
+    if (strcmp(answer, NEW_NONE) == 0 && !new_uses_nlb_policy(wizard)) {
         return true;
     }
     if (name == NULL || name[1] == '\0' || strlen(answer) >= sizeof wizard->share) {
@@ -530,82 +546,88 @@ static bool take_windows_share(struct wizard *wizard, const char *answer)
     return true;
 }
 
-static bool take_share_user(struct wizard *wizard, const char *answer)
+static bool set_share_user_and_password(struct wizard *wizard, const char *answer)
 {
     static const char flag[] = "--share-password-file";
     const char *file = wizard->args->share_password_file;
 
     text_copy(wizard->share_user, sizeof wizard->share_user, answer);
-    if (!check_user(wizard, answer)) {
+    if (!check_user_name(wizard, answer)) {
         return false;
     }
     if (file == NULL && strcasecmp(answer, wizard->user) == 0) {
         return true;
     }
     wizard->share_password = file != NULL ? new_read_password_file(wizard, flag, file)
-                                          : ask_windows_password(wizard, answer, flag);
+                                          : prompt_windows_password(wizard, answer, flag);
     return wizard->share_password != NULL;
 }
 
-/* Windows passes no remote login on to a third machine, so the share needs a login of its own. */
-static bool ask_windows_share(struct wizard *wizard)
+/* Asks for the share and its account. Windows does not forward a remote login to a third machine,
+ * so the share needs a login of its own. */
+static bool prompt_windows_share(struct wizard *wizard)
 {
     struct question share = {
-        "Which share holds its data?", "--share", wizard->args->share, .take = take_windows_share};
+        "Which share holds the service's data?", "--share", wizard->args->share,
+        .set = set_windows_share};
     struct question user = {
         "Which account may write to that share?",
         "--share-user",
         wizard->args->share_user,
         wizard->user,
         wizard->user,
-        take_share_user};
+        set_share_user_and_password};
 
-    share.suggestion = show_found(wizard, "share", 1, "SmarterMail's failover settings name");
-    if (share.suggestion == NULL && !new_has_policy(wizard)) {
+    share.suggestion =
+        print_suggested_answers(wizard, "share", 1, "Share in SmarterMail's failover settings");
+    if (share.suggestion == NULL && !new_uses_nlb_policy(wizard)) {
         share.suggestion = NEW_NONE;
     }
     share.fallback = share.suggestion;
-    return ask_question(wizard, &share) &&
-           (wizard->share[0] == '\0' || ask_question(wizard, &user));
+    return get_answer_from_option_or_prompt(wizard, &share) &&
+           (wizard->share[0] == '\0' || get_answer_from_option_or_prompt(wizard, &user));
 }
 
-static bool ask_share(struct wizard *wizard)
+static bool prompt_share_path(struct wizard *wizard)
 {
     struct question share = {
-        "Which shared directory holds its data?",
+        "Which shared directory holds the service's data?",
         "--share",
         wizard->args->share,
         NULL,
         NEW_NONE,
-        take_share};
+        set_share_path};
 
     if (share.given == NULL) {
-        share.suggestion = show_found(wizard, "mount", wizard->n_servers, "Mounted on all servers");
+        share.suggestion =
+            print_suggested_answers(wizard, "mount", wizard->n_servers, "Mounted on all servers");
         share.suggestion = share.suggestion != NULL ? share.suggestion : NEW_NONE;
     }
-    return ask_question(wizard, &share);
+    return get_answer_from_option_or_prompt(wizard, &share);
 }
 
-static bool ask_disk(struct wizard *wizard)
+static bool prompt_disk(struct wizard *wizard)
 {
     struct question device = {
-        "Which device holds its data?", "--device", wizard->args->device, .take = new_take_device};
+        "Which device holds the service's data?", "--device", wizard->args->device,
+        .set = new_inspect_and_set_disk};
     struct question directory = {
-        "On which directory is it mounted?", "--directory", wizard->args->directory,
-        .take = new_take_directory};
+        "On which directory is the device mounted?", "--directory", wizard->args->directory,
+        .set = new_set_mount_point};
 
     if (device.given == NULL) {
-        device.suggestion = show_found(wizard, "disk", wizard->n_servers, "Disks of all servers");
+        device.suggestion = print_suggested_answers(
+            wizard, "disk", wizard->n_servers, "Disks that all servers see");
     }
-    if (!ask_question(wizard, &device)) {
+    if (!get_answer_from_option_or_prompt(wizard, &device)) {
         return false;
     }
-    directory.suggestion = directory.fallback = new_disk_fact(wizard, "target");
-    return ask_question(wizard, &directory);
+    directory.suggestion = directory.fallback = new_get_disk_property(wizard, "target");
+    return get_answer_from_option_or_prompt(wizard, &directory);
 }
 
-/* Each of these fences has a price, so neither Enter nor --yes turns it on. */
-static bool ask_fence(struct wizard *wizard)
+/* Asks whether to enable self-fencing or ARP fencing. The default is no, even with --yes. */
+static bool prompt_fence_method(struct wizard *wizard)
 {
     struct question fence = {
         wizard->shape == NEW_PROXY ? "Turn the ARP fence on (y or n)?"
@@ -614,17 +636,18 @@ static bool ask_fence(struct wizard *wizard)
         wizard->args->fence,
         "n",
         NEW_NONE,
-        new_take_fence};
+        new_parse_fence_answer};
     bool offered = false;
 
-    return (fence.given == NULL || new_take_fence(wizard, fence.given)) &&
-           new_offer_fence(wizard, &offered) && (!offered || ask_question(wizard, &fence));
+    return (fence.given == NULL || new_parse_fence_answer(wizard, fence.given)) &&
+           new_check_and_explain_fencing(wizard, &offered) &&
+           (!offered || get_answer_from_option_or_prompt(wizard, &fence));
 }
 
-static bool take_group(struct wizard *wizard, const char *answer)
+static bool set_group_name(struct wizard *wizard, const char *answer)
 {
     text_copy(wizard->group, sizeof wizard->group, answer);
-    if (!is_word(answer, ALNUM ".-_", sizeof wizard->group)) {
+    if (!is_valid_name(answer, ALNUM ".-_", sizeof wizard->group)) {
         return new_fail(
             wizard, BATON_INVALID, "%s is not a valid group name: use letters, digits, . - and _",
             answer);
@@ -632,54 +655,61 @@ static bool take_group(struct wizard *wizard, const char *answer)
     return wizard->existing == NULL ||
            names_find(NAMES_OF(wizard->existing->group, wizard->existing->n_groups), answer) < 0 ||
            new_fail(
-               wizard, BATON_REFUSED, "%s has a group %s. Take another name", wizard->file, answer);
+               wizard, BATON_REFUSED, "%s already has a group %s. Choose another name",
+               wizard->file, answer);
 }
 
-/* The address of the only NLB cluster needs no answer. */
-static bool ask_address(struct wizard *wizard)
+/* Asks for the floating address. The default is the NLB cluster's address, if there is only one. */
+static bool prompt_floating_address(struct wizard *wizard)
 {
     struct question address = {
         "Which floating address shall clients use (a free one, or none)?", "--address",
-        wizard->args->address, .take = new_take_address};
-    const char *cluster = show_found(wizard, "cluster", 1, "NLB clusters and their interfaces");
+        wizard->args->address, .set = new_set_floating_address};
+    const char *cluster =
+        print_suggested_answers(wizard, "cluster", 1, "NLB clusters and their interfaces");
     char ip[INET6_ADDRSTRLEN];
 
     if (cluster != NULL) {
         snprintf(ip, sizeof ip, "%.*s", (int)strcspn(cluster, "/"), cluster);
         address.text = "Which address shall clients use?";
         address.suggestion = ip;
-        address.fallback = new_fact(wizard->server, "cluster", 1) == NULL ? ip : NULL;
+        address.fallback =
+            new_get_server_property(wizard->server, "cluster", 1) == NULL ? ip : NULL;
     } else if (address.given == NULL) {
-        show_found(wizard, "address", 1, "Addresses of the servers");
-        address.suggestion = show_found(wizard, "secondary", 1, "May be floating already");
+        print_suggested_answers(wizard, "address", 1, "Addresses of the servers");
+        address.suggestion = print_suggested_answers(
+            wizard, "secondary", 1,
+            "Secondary IP addresses, which may already serve as floating addresses");
     }
-    return ask_question(wizard, &address);
+    return get_answer_from_option_or_prompt(wizard, &address);
 }
 
-/* On Windows the address decides whether SmarterMail's policy probes the ports. */
-static bool ask_resources(struct wizard *wizard)
+/* Asks for address, port and storage. On Windows the address comes first, because SmarterMail on an
+ * NLB cluster address needs no port. */
+static bool prompt_address_port_and_storage(struct wizard *wizard)
 {
     if (wizard->on_windows) {
-        return ask_address(wizard) && (new_has_policy(wizard) || ask_port(wizard)) &&
-               ask_windows_share(wizard);
+        return prompt_floating_address(wizard) &&
+               (new_uses_nlb_policy(wizard) || prompt_probe_port(wizard)) &&
+               prompt_windows_share(wizard);
     }
-    return ask_port(wizard) && ask_address(wizard) &&
-           (wizard->shape != NEW_SHARE || ask_share(wizard)) &&
-           (wizard->shape != NEW_DISK || ask_disk(wizard));
+    return prompt_probe_port(wizard) && prompt_floating_address(wizard) &&
+           (wizard->shape != NEW_SHARE || prompt_share_path(wizard)) &&
+           (wizard->shape != NEW_DISK || prompt_disk(wizard));
 }
 
-bool new_ask_all(struct wizard *wizard)
+bool new_ask_all_questions(struct wizard *wizard)
 {
     char name[sizeof wizard->group] = "mail";
     struct question group = {
-        "Name of the group?", "GROUP", args_group(wizard->args), name, name, take_group};
+        "Name of the group?", "GROUP", args_group_name(wizard->args), name, name, set_group_name};
 
-    if (!ask_servers(wizard) || !ask_shape(wizard) || !ask_service(wizard) ||
-        !ask_resources(wizard)) {
+    if (!prompt_servers_and_log_in(wizard) || !prompt_share_disk_or_proxy(wizard) ||
+        !prompt_service(wizard) || !prompt_address_port_and_storage(wizard)) {
         return false;
     }
     if (!new_is_smartermail(wizard)) {
         snprintf(name, sizeof name, "%.*s", (int)strspn(wizard->unit, ALNUM "-_"), wizard->unit);
     }
-    return ask_fence(wizard) && ask_question(wizard, &group);
+    return prompt_fence_method(wizard) && get_answer_from_option_or_prompt(wizard, &group);
 }

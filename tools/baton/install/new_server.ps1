@@ -1,17 +1,17 @@
-# What `baton new` does on a Windows server. $env:BATON_FUNCTION is the name of a function of new_server.sh, and
-# $env:BATON_FIRST and $env:BATON_SECOND are its arguments. A report is lines of "KIND TEXT".
+# The functions that `baton new` runs on a Windows server. $env:BATON_FUNCTION names a function of new_server.sh, and
+# $env:BATON_FIRST and $env:BATON_SECOND are its arguments. A report consists of lines of "KIND TEXT".
 
 function Test-Module($name) { try { Import-Module $name; $true } catch { $false } }
 
-function Get-Program($service) { if ($service.PathName -match '^"?(.*?\.exe)') { $Matches[1] } }
+function Get-ServiceExecutable($service) { if ($service.PathName -match '^"?(.*?\.exe)') { $Matches[1] } }
 
-function Test-SmarterMail($service) { (Get-Program $service) -like '*\MailService.exe' }
+function Test-SmarterMail($service) { (Get-ServiceExecutable $service) -like '*\MailService.exe' }
 
 function Read-Text($path) { if ([IO.File]::Exists($path)) { [IO.File]::ReadAllText($path) } else { '' } }
 
-# "cluster ADDRESS/PREFIX INTERFACE" for each address of an NLB cluster, and "started ADDRESS" if this node answers for it.
-# The states are those of lua/scripts/nlb/state.ps1.
-function Find-Cluster($computer) {
+# Prints "cluster ADDRESS/PREFIX INTERFACE" for each NLB cluster address, and "started ADDRESS" if this node serves it.
+# The state codes are those of lua/scripts/nlb/state.ps1.
+function Find-NlbCluster($computer) {
     if (-not (Test-Module NetworkLoadBalancingClusters)) { return }
     $nodes = try { Get-NlbClusterNode -HostName $computer -ErrorAction SilentlyContinue } catch { }
     foreach ($node in $nodes) {
@@ -31,8 +31,8 @@ function Find-Cluster($computer) {
     }
 }
 
-# Worth suggesting: SmarterMail, then the other services that are no part of Windows.
-function Write-Server {
+# Reports the host name, the addresses, and the services to suggest: SmarterMail, then other third-party services.
+function Write-ServerFacts {
     $computer = [Net.Dns]::GetHostName().Split('.')[0]
     "name $($computer.ToLower())"
     $guest = 'HKEY_LOCAL_MACHINE\SOFTWARE\Microsoft\Virtual Machine\Guest\Parameters'
@@ -47,7 +47,7 @@ function Write-Server {
             "listens $($service.Name) $($one.LocalPort)"
         }
     }
-    $clusters = @(Find-Cluster $computer)
+    $clusters = @(Find-NlbCluster $computer)
     $clusters
     foreach ($one in Get-NetIPAddress) {
         if ($one.IPAddress -match '^(127\.0\.0\.1$|::1$|fe80:|169\.254\.)' -or $clusters -like "cluster $($one.IPAddress)/*") { continue }
@@ -55,8 +55,8 @@ function Write-Server {
     }
 }
 
-# SmarterMail's site is in the folder MRS beside Service, or below Service in newer versions.
-function Write-Site($folder) {
+# Reports SmarterMail's IIS site, which is in the folder MRS beside Service, or below Service in newer versions.
+function Write-IisSiteFacts($folder) {
     if (-not (Test-Module WebAdministration)) { return }
     $top = $folder.Substring(0, $folder.LastIndexOf('\') + 1)
     $site = Get-Website | Where-Object { "$($_.physicalPath)\".StartsWith($top, 'OrdinalIgnoreCase') -or $_.name -eq 'SmarterMail' } |
@@ -72,8 +72,8 @@ function Write-Site($folder) {
     }
 }
 
-# The files are searched as text, because their formats are only partly known.
-function Write-SmarterMail($folder) {
+# Reports SmarterMail's folders and share. Its files are searched as text, because their formats are only partly known.
+function Write-SmarterMailFacts($folder) {
     "service_folder $folder"
     $failover = (Read-Text "$folder\Settings\failoverConfig.json").Replace('\\', '\') + (Read-Text "$folder\failoverConfig.xml")
     if ($failover -match 'SharedSystemFilesPath"?\s*[>:]\s*"?(\\\\[^<"]*?)(\\Service(\\Settings)?)?\\?\s*[<"]') {
@@ -83,11 +83,11 @@ function Write-SmarterMail($folder) {
     if ($domains -match '[">]([A-Za-z]:[^<"]*?)\\Domains\\' -or $domains -match '[">]([A-Za-z]:[^<"]*)\\[^\\<"]+\\?[<"]') {
         "mail_folder $([Net.WebUtility]::HtmlDecode($Matches[1]) -replace ':$', ':\')"
     }
-    Write-Site $folder
+    Write-IisSiteFacts $folder
 }
 
-# In the words of systemctl show.
-function Write-Service($name) {
+# Reports a service's state with the property names of `systemctl show`.
+function Write-ServiceFacts($name) {
     $service = Get-CimInstance -ClassName Win32_Service | Where-Object { $_.Name -eq $name -or $_.DisplayName -eq $name } |
         Select-Object -First 1
     if (-not $service) { return 'LoadState not-found' }
@@ -95,13 +95,13 @@ function Write-Service($name) {
     'LoadState loaded'
     if ($service.State -eq 'Stopped') { 'ActiveState inactive' } else { 'ActiveState active' }
     if ($service.StartMode -eq 'Auto') { 'UnitFileState enabled' } else { 'UnitFileState disabled' }
-    if (Test-SmarterMail $service) { Write-SmarterMail ((Get-Program $service) -replace '\\[^\\]*$') }
+    if (Test-SmarterMail $service) { Write-SmarterMailFacts ((Get-ServiceExecutable $service) -replace '\\[^\\]*$') }
 }
 
 $first = $env:BATON_FIRST; $second = $env:BATON_SECOND
 switch ($env:BATON_FUNCTION) {
-    'report_server' { Write-Server }
-    'report_unit' { Write-Service $first }
+    'report_server' { Write-ServerFacts }
+    'report_unit' { Write-ServiceFacts $first }
     'report_address' { if (Test-Connection -ComputerName $first -Count 1 -Quiet) { 'answers yes' } }
     'control_unit' {
         if ($first -eq 'stop') { Stop-Service -Name $second -WarningAction SilentlyContinue }

@@ -1,9 +1,9 @@
 # shellcheck shell=sh
-# What `baton new` does on a server, as root. It follows the functions of node.sh, and is followed
-# by the call of one function. A function that reports something prints lines of "KIND TEXT".
+# The functions that `baton new` runs on a server as root. This file is sent after the functions of node.sh, and is
+# followed by the call of one function. A report consists of lines of "KIND TEXT".
 export LC_ALL=C
 
-# "unit UNIT" for each unit that listens; "listens UNIT PORT" if other machines can reach the port.
+# Prints "unit UNIT" for each listening unit, and "listens UNIT PORT" if other machines can reach the port.
 report_listeners() {
     ss -Hltnp | while read -r _ _ _ endpoint _ users; do
         pid=${users#*pid=}
@@ -16,7 +16,7 @@ report_listeners() {
 
 list_drbd_resources() { [ ! -e /proc/drbd ] || drbdadm sh-resources; }
 
-# "disk DEVICE" for DRBD devices, logical volumes with a system ID, and file systems that /etc/fstab does not mount.
+# Prints "disk DEVICE" for DRBD devices, logical volumes with a system ID, and file systems that are not in /etc/fstab.
 report_disks() {
     for resource in $(list_drbd_resources); do drbdadm sh-dev "$resource"; done | sed 's/^/disk /'
     lvs --foreign --noheadings -o lv_path -S 'vg_systemid!=""' | sed 's/^ */disk /; s/ *$//'
@@ -27,9 +27,9 @@ report_disks() {
     done
 }
 
-# Worth suggesting: what listens, then well-known services with their ports, then own units.
+# Reports the host name, mounts, disks, addresses and units to suggest: listening, then well-known, then local units.
 report_server() {
-    command -v systemctl >/dev/null || { echo 'it has no systemd' >&2; exit 1; }
+    command -v systemctl >/dev/null || { echo 'the server has no systemd' >&2; exit 1; }
     echo "name $(uname -n | cut -d. -f1)"
     systemd-detect-virt --quiet --container || systemd-detect-virt --vm | sed '/^none$/d; s/^/hypervisor /'
     report_listeners
@@ -51,14 +51,14 @@ report_server() {
     done
 }
 
-# Debian's postgresql.service runs /bin/true, and only pulls the real units in.
+# Reports a unit's state, and "hollow yes" if it only pulls in other units, as Debian's postgresql.service does.
 report_unit() {
     systemctl show -p Id,LoadState,ActiveState,UnitFileState -- "$1" | sed 's/=/ /'
     systemctl show -p ExecStart -- "$1" | grep -q 'path=[/usr]*/bin/true ' &&
         echo 'hollow yes' || echo 'hollow no'
 }
 
-# report_address ADDRESS INTERFACE. ping serves where ARP could not be used.
+# report_address ADDRESS INTERFACE: reports whether another machine has the address. Falls back to ping without ARP.
 report_address() {
     manage_address unique "$1" "$2"
     case $? in
@@ -69,12 +69,12 @@ report_address() {
 }
 
 report_share() {
-    [ -d "$1" ] || { echo "$1 is no directory" >&2; exit 1; }
+    [ -d "$1" ] || { echo "$1 is not a directory" >&2; exit 1; }
     ! mountpoint -q "$1" || echo 'mounted yes'
 }
 
-# The identity is the same on all servers if the disk is, or if it is a clone without a serial number. A DRBD
-# secondary can read only the disk below it.
+# Reports facts about a disk. Its identity is equal on all servers if they share the disk, or have clones without a
+# serial number. A DRBD secondary can read only its backing device.
 report_disk() {
     readable=$1
     for resource in $(list_drbd_resources); do
@@ -97,7 +97,7 @@ report_disk() {
     findmnt -rn -o TARGET --source "$1" | sed 's/.*/target &\nin-use yes/'
 }
 
-# report_fencing SHARE SCRIPT. The script is the one that arms the watcher; without a grant it changes nothing.
+# report_fencing SHARE SCRIPT: runs the script that arms the watcher, without a grant, so that it changes nothing.
 report_fencing() {
     if answer=$(sh -c "$2" sh '' '' '' '' '' '' "$1" 2>&1 </dev/null); then
         echo "file-server $answer"
@@ -106,7 +106,7 @@ report_fencing() {
     fi
 }
 
-# The file may lack its last newline, and the key must not join another's line.
+# Appends a key to root's authorized_keys, after adding a final newline if the file lacks one.
 add_key() {
     set -e
     umask 077
@@ -120,7 +120,7 @@ add_key() {
     echo added
 }
 
-# The rest is written beside the file first: a full disk must not cost root its other keys.
+# Removes a key from root's authorized_keys by way of a temporary file, so that a full disk can't destroy other keys.
 remove_key() {
     keys=$(readlink -f ~root/.ssh/authorized_keys)
     cp -a "$keys" "$keys.baton" || exit 1
@@ -132,5 +132,5 @@ control_unit() {
     systemctl "$1" -- "$2"
 }
 
-# Ends a greeting of the login that has no line feed.
+# Terminates a login banner that lacks a final newline.
 echo

@@ -1,4 +1,4 @@
-/* Host keys, logins and sudo for `baton new`, by OpenSSH's own programs. */
+/* Handles host keys, logins and sudo for `baton new`, using the OpenSSH programs. */
 #include "new.h"
 
 #include "base/embed.h"
@@ -23,16 +23,14 @@
 EMBED_TEXT(new_server_sh, BATON_NEW_SERVER_SH);
 EMBED_TEXT(new_askpass_sh, BATON_NEW_ASKPASS_SH);
 
-/* ---- Programs ---------------------------------------------------------------------------- */
-
-static void read_back(int fd, char *text, size_t size)
+static void read_captured_output(int fd, char *text, size_t size)
 {
     ssize_t n = pread(fd, text, size - 1, 0);
 
     text[n > 0 ? n : 0] = '\0';
 }
 
-static void keep_last_line(char *text, struct new_output *output)
+static void save_last_error_line(char *text, struct new_output *output)
 {
     size_t len = strlen(text);
     const char *last;
@@ -42,16 +40,16 @@ static void keep_last_line(char *text, struct new_output *output)
     }
     last = strrchr(text, '\n');
     text_copy(
-        output->complaint, sizeof output->complaint,
+        output->last_error, sizeof output->last_error,
         last != NULL ? last + 1
         : len > 0    ? text
-                     : "it gave no reason");
-    text_plain(output->complaint, "");
+                     : "no error message");
+    text_replace_controls(output->last_error, "");
 }
 
-/* The program stays in our process group, because ssh asks for passwords on the terminal. Its
- * streams are files in memory, so neither side ever waits for the other to read. */
-bool new_run(const char *const *argv, const char *input, struct new_output *output)
+/* The program stays in this process group, because ssh prompts for passwords on the terminal. Its
+ * stdin, stdout and stderr are memfds, so neither side can block on a full pipe. */
+bool new_run_program(const char *const *argv, const char *input, struct new_output *output)
 {
     posix_spawn_file_actions_t actions;
     int fd[3], i, err, status = 1;
@@ -73,10 +71,10 @@ bool new_run(const char *const *argv, const char *input, struct new_output *outp
     if (err != 0) {
         dprintf(fd[2], "%s can't be run: %s", argv[0], strerror(err));
     }
-    read_back(fd[2], output->out, sizeof output->out);
-    keep_last_line(output->out, output);
-    read_back(fd[1], output->out, sizeof output->out);
-    text_plain(output->out, "\n");
+    read_captured_output(fd[2], output->out, sizeof output->out);
+    save_last_error_line(output->out, output);
+    read_captured_output(fd[1], output->out, sizeof output->out);
+    text_replace_controls(output->out, "\n");
     for (i = 0; i < 3; i++) {
         close(fd[i]);
     }
@@ -84,14 +82,12 @@ bool new_run(const char *const *argv, const char *input, struct new_output *outp
     return status == 0;
 }
 
-/* ---- Host keys --------------------------------------------------------------------------- */
-
 static int ssh_port(const struct wizard *wizard)
 {
     return wizard->args->ssh_port != 0 ? (int)wizard->args->ssh_port : 22;
 }
 
-static bool is_named(const char *list, const char *fingerprint)
+static bool is_fingerprint_listed(const char *list, const char *fingerprint)
 {
     size_t len = strlen(fingerprint);
     const char *at = strstr(list, fingerprint);
@@ -99,8 +95,8 @@ static bool is_named(const char *list, const char *fingerprint)
     return at != NULL && (at == list || at[-1] == ',') && (at[len] == '\0' || at[len] == ',');
 }
 
-/* One line for known_hosts, and its fingerprint. */
-static bool scan_key(
+/* Fetches the server's host key of this type, as a known_hosts line and as a fingerprint. */
+static bool scan_host_key(
     const struct wizard *wizard, const struct new_server *server, const char *type,
     struct new_output *line, char fingerprint[128])
 {
@@ -108,31 +104,29 @@ static bool scan_key(
     char port[16];
 
     snprintf(port, sizeof port, "%d", ssh_port(wizard));
-    if (!new_run(
+    if (!new_run_program(
             (const char *[]){"ssh-keyscan", "-t", type, "-p", port, server->address, NULL}, NULL,
             line)) {
         return false;
     }
-    line->out[strcspn(line->out, "\n")] = '\0'; /* Only the key that is shown is trusted. */
-    return new_run((const char *[]){"ssh-keygen", "-l", "-f", "-", NULL}, line->out, &listed) &&
+    line->out[strcspn(line->out, "\n")] = '\0'; /* Trust only the key that is displayed. */
+    return new_run_program(
+               (const char *[]){"ssh-keygen", "-l", "-f", "-", NULL}, line->out, &listed) &&
            sscanf(listed.out, "%*s %127s", fingerprint) == 1;
 }
 
-static bool remember_key(struct wizard *wizard, const char *line)
+static bool add_known_host(struct wizard *wizard, const char *line)
 {
-    char *path = text_format("%s/known_hosts", wizard->folder);
-    FILE *file = fopen(path, "ae");
+    FILE *file = fopen(wizard->temp_hosts, "ae");
     bool ok = file != NULL && fprintf(file, "%s\n", line) > 0;
 
     ok = (file == NULL || fclose(file) == 0) && ok;
-    if (!ok) {
-        baton_fail(&wizard->error, BATON_IO, "%s can't be written: %s", path, strerror(errno));
-    }
-    free(path);
-    return ok;
+    return ok ||
+           new_fail(
+               wizard, BATON_IO, "%s can't be written: %s", wizard->temp_hosts, strerror(errno));
 }
 
-bool new_trust_host(struct wizard *wizard, struct new_server *server)
+bool new_verify_host_key(struct wizard *wizard, struct new_server *server)
 {
     static const char *const types[] = {"ed25519", "ecdsa", "rsa"};
     const char *named = wizard->args->host_keys;
@@ -141,22 +135,22 @@ bool new_trust_host(struct wizard *wizard, struct new_server *server)
     bool seen = false;
     size_t i;
 
-    for (i = 0; i < sizeof types / sizeof types[0] && !new_stopped; i++) {
-        if (!scan_key(wizard, server, types[i], &line, fingerprint)) {
+    for (i = 0; i < sizeof types / sizeof types[0] && !new_interrupted; i++) {
+        if (!scan_host_key(wizard, server, types[i], &line, fingerprint)) {
             continue;
         }
         seen = true;
-        fprintf(wizard->out, "%s shows the host key %s\n", server->host, fingerprint);
+        fprintf(wizard->out, "%s presents the host key %s\n", server->host, fingerprint);
         if (named == NULL) {
             fprintf(
                 wizard->out,
-                "Compare it on its console: ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub\n",
+                "Compare it on the server's console: ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub\n",
                 types[i]);
-            return new_ask_yes(wizard, "Is it the same?", "--host-keys") &&
-                   remember_key(wizard, line.out);
+            return new_prompt_yes_no(wizard, "Is it the same fingerprint?", "--host-keys") &&
+                   add_known_host(wizard, line.out);
         }
-        if (is_named(named, fingerprint)) {
-            return remember_key(wizard, line.out);
+        if (is_fingerprint_listed(named, fingerprint)) {
+            return add_known_host(wizard, line.out);
         }
     }
     if (seen) {
@@ -173,10 +167,6 @@ bool new_trust_host(struct wizard *wizard, struct new_server *server)
         server->address, ssh_port(wizard));
 }
 
-/* ---- Logins ------------------------------------------------------------------------------ */
-
-/* ssh takes a password only from a terminal or a program. The program is in memory, because /tmp
- * may be mounted noexec. */
 char *new_read_password_file(struct wizard *wizard, const char *flag, const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -186,7 +176,7 @@ char *new_read_password_file(struct wizard *wizard, const char *flag, const char
     if (!ok) {
         baton_fail(
             &wizard->error, BATON_INVALID, "%s %s: %s", flag, path,
-            fd < 0 ? strerror(errno) : "it is empty; put the password into its first line");
+            fd < 0 ? strerror(errno) : "the file is empty; put the password on its first line");
     }
     if (fd >= 0) {
         close(fd);
@@ -194,7 +184,9 @@ char *new_read_password_file(struct wizard *wizard, const char *flag, const char
     return ok ? strdup(line) : NULL;
 }
 
-bool new_read_password(struct wizard *wizard)
+/* Reads --password-file and prepares the SSH_ASKPASS script, because ssh takes a password only from
+ * a terminal or a program. The script is a memfd, because /tmp may be mounted noexec. */
+bool new_load_password_for_askpass(struct wizard *wizard)
 {
     if (wizard->args->password_file == NULL) {
         return true;
@@ -206,14 +198,14 @@ bool new_read_password(struct wizard *wizard)
     return wizard->password != NULL;
 }
 
-static void add_owned_option(struct ssh_words *words, char *option)
+static void add_ssh_option_and_free(struct ssh_args *words, char *option)
 {
-    ssh_words_option(words, option);
+    ssh_args_add_option(words, option);
     free(option);
 }
 
-/* Under sudo the administrator's keys are not in root's home. */
-static void add_own_keys(struct ssh_words *words)
+/* Adds the key files of the sudo user and of root: under sudo, ssh would find only root's. */
+static void add_admin_identity_files(struct ssh_args *words)
 {
     static const char *const names[] = {"id_ed25519", "id_ecdsa", "id_rsa"};
     const char *users[] = {getenv("SUDO_USER"), "root"};
@@ -227,113 +219,125 @@ static void add_own_keys(struct ssh_words *words)
             continue;
         }
         for (j = 0; user != NULL && j < sizeof names / sizeof names[0]; j++) {
-            char *path = text_format("-i%s/.ssh/%s", user->pw_dir, names[j]);
+            char *path = text_format_alloc("-i%s/.ssh/%s", user->pw_dir, names[j]);
 
             if (access(path + 2, R_OK) == 0) {
-                ssh_words_add(words, path);
+                ssh_args_add(words, path);
             }
             free(path);
         }
     }
 }
 
-/* Ends the words in `words` as batond's do, and runs ssh. `key` NULL: the administrator's keys. */
+/* Appends batond's login options, the host and the command to `words`, and runs ssh. If `key` is
+ * NULL, logs in as the administrator. */
 static bool run_ssh(
-    const struct wizard *wizard, const struct new_server *server, struct ssh_words *words,
-    char *key, const char *command, const char *input, struct new_output *output)
+    const struct wizard *wizard, const struct new_server *server, struct ssh_args *words, char *key,
+    const char *command, const char *input, struct new_output *output)
 {
     char *user = strdup(key != NULL ? "root" : wizard->user);
-    char *known_hosts = text_format("%s/known_hosts", wizard->folder);
+    char *known_hosts = strdup(wizard->temp_hosts);
     struct config_node node = {
         .ssh = {
             .user = user, .port = ssh_port(wizard), .identity = key, .known_hosts = known_hosts}};
     bool ok;
 
-    ssh_words_option(words, "ConnectTimeout=10"); /* A person waits; the first value counts. */
-    ssh_words_add_login(words, &node);
-    add_owned_option(words, text_format("HostName=%s", server->address));
-    ssh_words_add(words, server->host);
+    /* ssh uses the first ConnectTimeout given; keep it short, because the user is waiting. */
+    ssh_args_add_option(words, "ConnectTimeout=10");
+    ssh_args_add_connection_options(words, &node);
+    add_ssh_option_and_free(words, text_format_alloc("HostName=%s", server->address));
+    ssh_args_add(words, server->host);
     if (command != NULL) {
-        ssh_words_add(words, command);
+        ssh_args_add(words, command);
     }
-    ok = new_run((const char *const *)words->word, input, output);
-    ssh_words_free(words);
+    ok = new_run_program((const char *const *)words->arg, input, output);
+    ssh_args_free(words);
     free(known_hosts);
     free(user);
     return ok;
 }
 
-static void begin_shared(
-    const struct wizard *wizard, const struct new_server *server, struct ssh_words *words)
+static void add_ssh_control_path_args(
+    const struct wizard *wizard, const struct new_server *server, struct ssh_args *words)
 {
-    ssh_words_add(words, "ssh");
-    add_owned_option(
-        words, text_format("ControlPath=%s/%d", wizard->folder, (int)(server - wizard->server)));
+    ssh_args_add(words, "ssh");
+    add_ssh_option_and_free(
+        words,
+        text_format_alloc("ControlPath=%s/%d", wizard->temp_dir, (int)(server - wizard->server)));
 }
 
-/* The connection stays open, so that ssh asks for the password once. */
-static bool as_user(
+/* Runs a command as the login user. The ssh connection is reused, to avoid password prompts. */
+static bool run_as_login_user(
     const struct wizard *wizard, const struct new_server *server, const char *command,
     const char *input, struct new_output *output)
 {
-    struct ssh_words words = {0};
+    struct ssh_args words = {0};
     bool ok;
 
-    begin_shared(wizard, server, &words);
-    ssh_words_option(&words, "ControlMaster=auto");
-    ssh_words_option(&words, "ControlPersist=10m"); /* It ends by itself if we are killed. */
-    if (wizard->password != NULL || new_can_ask(wizard)) {
-        ssh_words_option(&words, "BatchMode=no");
+    add_ssh_control_path_args(wizard, server, &words);
+    ssh_args_add_option(&words, "ControlMaster=auto");
+    ssh_args_add_option(
+        &words, "ControlPersist=10m"); /* ssh's master exits even if baton is killed. */
+    if (wizard->password != NULL || new_can_prompt(wizard)) {
+        ssh_args_add_option(&words, "BatchMode=no");
     }
     if (wizard->password != NULL) {
-        char *askpass = text_format("/proc/%d/fd/%d", (int)getpid(), wizard->askpass);
+        char *askpass = text_format_alloc("/proc/%d/fd/%d", (int)getpid(), wizard->askpass);
 
-        ssh_words_option(&words, "NumberOfPasswordPrompts=1");
+        ssh_args_add_option(&words, "NumberOfPasswordPrompts=1");
         setenv("SSH_ASKPASS", askpass, 1);
         setenv("SSH_ASKPASS_REQUIRE", "force", 1);
         setenv("BATON_PASSWORD", wizard->password, 1);
         free(askpass);
     }
-    add_own_keys(&words);
+    add_admin_identity_files(&words);
     ok = run_ssh(wizard, server, &words, NULL, command, input, output);
     unsetenv("BATON_PASSWORD");
     return ok;
 }
 
-static bool become_root(struct wizard *wizard, struct new_server *server)
+static bool check_sudo_access(struct wizard *wizard, struct new_server *server)
 {
     struct new_output output;
     char question[3 * NEW_WORD_SIZE];
-    int tries = wizard->password != NULL ? 1 : new_can_ask(wizard) ? SUDO_TRIES : 0;
+    int tries = wizard->password != NULL ? 1 : new_can_prompt(wizard) ? SUDO_TRIES : 0;
 
-    if (as_user(wizard, server, "sudo -n true", NULL, &output)) {
+    if (run_as_login_user(wizard, server, "sudo -n true", NULL, &output)) {
         return true;
     }
-    if (!as_user(wizard, server, "sh -c 'command -v sudo'", NULL, &output)) {
+    if (!run_as_login_user(wizard, server, "sh -c 'command -v sudo'", NULL, &output)) {
+        bool is_debian = run_as_login_user(wizard, server, "test -e /usr/bin/apt", NULL, &output);
+        bool is_suse = run_as_login_user(wizard, server, "test -e /usr/bin/zypper", NULL, &output);
+
         return new_fail(
             wizard, BATON_REFUSED,
-            "%s has no sudo, so %s can't become root. As root there: apt install sudo && adduser "
-            "%s sudo",
-            server->host, wizard->user, wizard->user);
+            "%s has no sudo, so %s can't become root. As root there: %s install sudo && usermod "
+            "-aG %s %s",
+            server->host, wizard->user,
+            is_debian ? "apt"
+            : is_suse ? "zypper"
+                      : "dnf",
+            is_debian ? "sudo" : "wheel", wizard->user);
     }
-    snprintf(output.complaint, sizeof output.complaint, "it wants a password (--password-file)");
+    snprintf(
+        output.last_error, sizeof output.last_error, "a password is required (--password-file)");
     snprintf(
         question, sizeof question, "Password of %s for sudo on %s", wizard->user, server->host);
     while (tries-- > 0) {
         free(server->password);
         server->password = wizard->password != NULL ? strdup(wizard->password)
-                                                    : new_ask_password(wizard, question);
+                                                    : new_prompt_password(wizard, question);
         if (server->password == NULL) {
             return false;
         }
-        if (as_user(wizard, server, "sudo -S -p '' true", server->password, &output)) {
+        if (run_as_login_user(wizard, server, "sudo -S -p '' true", server->password, &output)) {
             return true;
         }
     }
     return new_fail(
         wizard, BATON_REFUSED,
         "sudo on %s refuses %s: %s\nCheck the password, and that %s may run every command by sudo",
-        server->host, wizard->user, output.complaint, wizard->user);
+        server->host, wizard->user, output.last_error, wizard->user);
 }
 
 bool new_log_in(struct wizard *wizard, struct new_server *server)
@@ -342,66 +346,66 @@ bool new_log_in(struct wizard *wizard, struct new_server *server)
     bool root = strcmp(wizard->user, "root") == 0;
 
     fflush(wizard->out);
-    if (!as_user(wizard, server, "true", NULL, &output)) {
+    if (!run_as_login_user(wizard, server, "true", NULL, &output)) {
         return new_fail(
             wizard, BATON_REFUSED, "%s can't log in to %s: %s\n%s", wizard->user, server->host,
-            output.complaint,
-            root ? "Debian lets root in by key only. Name a user that may use sudo: --user"
-                 : "Check the user and the password; a script gives it by --password-file");
+            output.last_error,
+            root ? "Debian allows root logins only by key. Name a user that may use sudo: --user"
+                 : "Check the user and the password; in a script, use --password-file");
     }
-    return root || become_root(wizard, server);
+    return root || check_sudo_access(wizard, server);
 }
 
 void new_log_out(struct wizard *wizard, struct new_server *server)
 {
-    struct ssh_words words = {0};
+    struct ssh_args words = {0};
     struct new_output output;
-    char *socket = text_format("%s/%d", wizard->folder, (int)(server - wizard->server));
+    char *socket = text_format_alloc("%s/%d", wizard->temp_dir, (int)(server - wizard->server));
 
     if (access(socket, F_OK) == 0) {
-        begin_shared(wizard, server, &words);
-        ssh_words_add(&words, "-Oexit");
+        add_ssh_control_path_args(wizard, server, &words);
+        ssh_args_add(&words, "-Oexit");
         run_ssh(wizard, server, &words, NULL, NULL, NULL, &output);
         unlink(socket);
     }
     free(socket);
 }
 
-/* The script is sent on stdin, because a login shell that is not a Bourne shell would take it
- * apart. With -k, sudo always reads the password before it. */
-bool new_as_root(
+/* Sends the script on stdin, because a login shell that is not a Bourne shell would mangle it as an
+ * argument. With -k, sudo always consumes the password line that precedes the script. */
+bool new_run_script_function_as_root(
     struct wizard *wizard, struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output)
 {
     const char *command = strcmp(wizard->user, "root") == 0 ? "sh"
                           : server->password != NULL        ? "sudo -k -S -p '' sh"
                                                             : "sudo -n sh";
-    char *functions = node_script_functions();
-    char *call = ssh_quote((const char *[]){function, first, second, NULL});
-    char *input = text_format(
+    char *functions = node_script_text_without_main_call();
+    char *call = ssh_shell_quote_argv((const char *[]){function, first, second, NULL});
+    char *input = text_format_alloc(
         "%s\n%s\n%s%s", server->password != NULL ? server->password : "", functions, new_server_sh,
         call);
-    bool ok = as_user(wizard, server, command, input, output);
+    bool ok = run_as_login_user(wizard, server, command, input, output);
 
-    frame_wipe(input);
+    frame_wipe_and_free_string(input);
     free(call);
     free(functions);
     return ok ||
-           new_fail(wizard, BATON_IO, "can't %s on %s: %s", what, server->host, output->complaint);
+           new_fail(wizard, BATON_IO, "can't %s on %s: %s", what, server->host, output->last_error);
 }
 
-bool new_try_key(struct wizard *wizard, const struct new_server *server)
+bool new_test_key_login(struct wizard *wizard, const struct new_server *server)
 {
-    struct ssh_words words = {0};
+    struct ssh_args words = {0};
     struct new_output output;
 
-    ssh_words_add(&words, "ssh");
-    ssh_words_add(&words, "-Fnone"); /* The administrator's keys must not help. */
+    ssh_args_add(&words, "ssh");
+    ssh_args_add(&words, "-Fnone"); /* Ignore ssh_config, so that only Baton's key is tried. */
     return run_ssh(wizard, server, &words, wizard->key, "true", NULL, &output) ||
            new_fail(
                wizard, BATON_REFUSED,
                "%s does not let root in by Baton's key: %s\nIts sshd_config needs "
                "\"PermitRootLogin "
                "prohibit-password\", and no AllowUsers or AuthorizedKeysFile that keeps root out",
-               server->host, output.complaint);
+               server->host, output.last_error);
 }

@@ -1,4 +1,4 @@
-/* How `baton new` reaches a Windows server: by batond's own WinRM transport. */
+/* Runs the scripts of `baton new` on a Windows server, using batond's WinRM transport. */
 #include "new.h"
 
 #include "base/embed.h"
@@ -14,22 +14,23 @@
 
 EMBED_TEXT(new_server_ps1, BATON_NEW_SERVER_PS1);
 
-bool new_has_winrm(const struct wizard *wizard)
+bool new_should_use_winrm(const struct wizard *wizard)
 {
     const char *address = wizard->server[0].address;
 
     return wizard->args->winrm_port != 0 ||
            (wizard->args->ssh_port == 0 && wizard->args->host_keys == NULL &&
-            (new_connect(address, 5985, DETECT_S) || new_connect(address, 5986, DETECT_S)));
+            (new_can_connect_tcp(address, 5985, DETECT_S) ||
+             new_can_connect_tcp(address, 5986, DETECT_S)));
 }
 
-void new_print_winrm(
+void new_print_winrm_xml(
     const struct wizard *wizard, const struct new_server *server, const char *secret, FILE *out)
 {
-    new_print_escaped(out, "<winrm user=\"", wizard->user, "\"");
+    new_print_xml_escaped(out, "<winrm user=\"", wizard->user, "\"");
     fprintf(out, " password=\"%s\"", secret);
     if (strchr(server->host, '.') != NULL && strcmp(server->host, server->address) != 0) {
-        fprintf(out, " host=\"%s\"", server->host); /* for Kerberos */
+        fprintf(out, " host=\"%s\"", server->host); /* Kerberos needs the host name */
     }
     if (wizard->args->winrm_port != 0) {
         fprintf(out, " port=\"%d\"", (int)wizard->args->winrm_port);
@@ -37,8 +38,9 @@ void new_print_winrm(
     fprintf(out, "/>");
 }
 
-/* A configuration with this one node, which has the name that the administrator has typed. */
-static bool write_config(struct wizard *wizard, const struct new_server *server, const char *path)
+/* Writes a temporary configuration with only this server, named as the administrator typed it. */
+static bool write_temp_config(
+    struct wizard *wizard, const struct new_server *server, const char *path)
 {
     char *text = NULL;
     size_t len;
@@ -50,7 +52,7 @@ static bool write_config(struct wizard *wizard, const struct new_server *server,
         "<baton><secret name=\"login\" file=\"password\"/><group name=\"new\">"
         "<resources><service name=\"none\"/></resources><node name=\"%.63s\" address=\"%s\">",
         strchr(server->host, ':') == NULL ? server->host : "server", server->address);
-    new_print_winrm(wizard, server, "login", out);
+    new_print_winrm_xml(wizard, server, "login", out);
     fprintf(out, "</node></group></baton>\n");
     fclose(out);
     ok = new_write_secret(wizard, path, text);
@@ -60,18 +62,18 @@ static bool write_config(struct wizard *wizard, const struct new_server *server,
 
 struct answer {
     struct new_output *output;
-    bool has_come, is_ok;
+    bool is_done, is_ok;
 };
 
-static void on_answer(void *arg, uint64_t request, const struct world_result *result)
+static void on_script_done(void *arg, uint64_t request, const struct world_result *result)
 {
     struct answer *answer = arg;
     char *to = answer->output->out;
 
     (void)request;
-    answer->has_come = true;
+    answer->is_done = true;
     answer->is_ok = result->outcome == WORLD_OK;
-    text_copy(answer->output->complaint, sizeof answer->output->complaint, result->detail);
+    text_copy(answer->output->last_error, sizeof answer->output->last_error, result->detail);
     for (size_t i = 0; i < result->out_len; i++) {
         if (result->out[i] != '\r') {
             *to++ = result->out[i];
@@ -80,7 +82,7 @@ static void on_answer(void *arg, uint64_t request, const struct world_result *re
     *to = '\0';
 }
 
-static bool run_script(
+static bool run_powershell_and_wait(
     struct context *context, const struct world_pair *env, int n_env, struct new_output *output)
 {
     const char *const argv[] = {"powershell.exe", "-Command", new_server_ps1, NULL};
@@ -93,23 +95,25 @@ static bool run_script(
     request.u.exec.env = env;
     request.u.exec.n_env = n_env;
     request.u.exec.output_max = sizeof output->out - 1;
-    id = world_start(context->world, &request, on_answer, &answer);
-    while (!answer.has_come && !context->stopped) {
-        context_turn(context);
+    id = world_start_io_request(context->world, &request, on_script_done, &answer);
+    while (!answer.is_done && !context->stopped) {
+        context_run_loop_once(context);
     }
-    if (!answer.has_come) {
-        world_cancel(context->world, id);
-        new_stopped = 1;
+    if (!answer.is_done) {
+        world_cancel_io_request(context->world, id);
+        new_interrupted = 1;
     }
     return answer.is_ok;
 }
 
-/* The transport's own advice is about a configuration, which does not exist yet. */
-static bool report_failure(
-    struct wizard *wizard, const struct new_server *server, const char *what, const char *complaint)
+/* Sets the error for a failed WinRM script. After a refused login, replaces the transport's advice,
+ * which refers to a configuration that does not exist yet. */
+static bool set_winrm_error(
+    struct wizard *wizard, const struct new_server *server, const char *what,
+    const char *last_error)
 {
-    if (strstr(complaint, "<secret>") == NULL && strstr(complaint, "an administrator") == NULL) {
-        return new_fail(wizard, BATON_IO, "%s: can't %s: %s", server->host, what, complaint);
+    if (strstr(last_error, "<secret>") == NULL && strstr(last_error, "an administrator") == NULL) {
+        return new_fail(wizard, BATON_IO, "%s: can't %s: %s", server->host, what, last_error);
     }
     return new_fail(
         wizard, BATON_REFUSED,
@@ -120,23 +124,23 @@ static bool report_failure(
         server->host, wizard->user);
 }
 
-bool new_in_powershell(
+bool new_run_powershell(
     struct wizard *wizard, const struct new_server *server, const char *what, const char *function,
     const char *first, const char *second, struct new_output *output)
 {
     const struct world_pair env[] = {
         {"BATON_FUNCTION", function}, {"BATON_FIRST", first}, {"BATON_SECOND", second}};
-    char *config = text_format("%s/baton.xml", wizard->folder),
-         *password = text_format("%s/password", wizard->folder);
+    char *config = text_format_alloc("%s/baton.xml", wizard->temp_dir),
+         *password = text_format_alloc("%s/password", wizard->temp_dir);
     struct context context = {0};
     bool ok;
 
-    output->complaint[0] = '\0';
+    output->last_error[0] = '\0';
     ok = new_write_secret(wizard, password, wizard->password) &&
-         write_config(wizard, server, config) &&
-         context_open_world(&context, config, &wizard->error) == BATON_OK &&
-         (run_script(&context, env, 3, output) ||
-          report_failure(wizard, server, what, output->complaint));
+         write_temp_config(wizard, server, config) &&
+         context_open_without_policies(&context, config, &wizard->error) == BATON_OK &&
+         (run_powershell_and_wait(&context, env, 3, output) ||
+          set_winrm_error(wizard, server, what, output->last_error));
     context_close(&context);
     unlink(config);
     unlink(password);

@@ -1,9 +1,9 @@
-/* baton restrict: writes node.sh with a list of all requests that the policies make, to be the
- * forced command of Baton's key.
+/* baton restrict: writes a copy of node.sh with an allowlist of all requests that the policies
+ * make, for use as the forced command of Baton's ssh key.
  *
  * The list comes from a real preflight, which changes nothing, and from dry runs of each probe and
- * action, in which nothing reaches a node. A command whose words depend on another's output is not
- * found that way. */
+ * action, in which no request reaches a node. A command whose arguments depend on the output of
+ * another command is not found this way. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "baton/cli/context.h"
@@ -20,13 +20,13 @@
 #include <unistd.h>
 #include <utlist.h>
 
-#define VARIED_ANSWERS 6   /* the first answers of a dry run, in each combination of yes and no */
-#define ANSWERS_MAX    100 /* of one dry run */
+#define VARIED_ANSWERS 6   /* a dry run tries all ok/fail combinations of this many results */
+#define ANSWERS_MAX    100 /* maximum number of responses in one dry run */
 #define DRY_RUN_MS     3600000
 
 struct dry_request {
     uint64_t id;
-    int64_t sleep_ms; /* -1: it is no timer */
+    int64_t sleep_ms; /* -1 if the request is not a timer */
     world_done_fn *done;
     void *arg;
     struct dry_request *next;
@@ -34,24 +34,24 @@ struct dry_request {
 
 struct recorder {
     struct context context;
-    json_t *allowed;             /* its keys are the entries */
-    struct dry_request *pending; /* timers last, the shortest first */
+    json_t *allowed;             /* the allowlist: an object whose keys are the entries */
+    struct dry_request *pending; /* request queue; timers come last, shortest first */
     uint64_t last_id;
-    const char *output; /* of each command in a dry run */
+    const char *output; /* the stdout that every command returns in a dry run */
 };
 
-static struct recorder *recorder_of(struct world *world)
+static struct recorder *get_request_recorder(struct world *world)
 {
     return (struct recorder *)((char *)world - offsetof(struct recorder, context.front));
 }
 
-static void allow_request(struct recorder *recorder, const struct world_request *request)
+static void add_request_to_allowlist(struct recorder *recorder, const struct world_request *request)
 {
     const struct config *config = recorder->context.config;
-    const struct config_node *node =
-        config_find_node(config_find_group(config, request->group), world_node(request));
+    const struct config_node *node = config_find_node(
+        config_find_group(config, request->group), world_request_target_node(request));
     bool by_key = node != NULL && node->transport == CONFIG_SSH && !config_node_is_windows(node);
-    char *entry = by_key ? node_request_summarize(config, request) : NULL;
+    char *entry = by_key ? node_request_format_for_allowlist(config, request) : NULL;
 
     if (entry != NULL) {
         json_object_set_new_nocheck(recorder->allowed, entry, json_true());
@@ -59,23 +59,22 @@ static void allow_request(struct recorder *recorder, const struct world_request 
     free(entry);
 }
 
-static uint64_t start_for_real(
+static uint64_t allowlist_and_start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    allow_request(recorder_of(world), request);
-    return world_start(recorder_of(world)->context.front.behind, request, done, arg);
+    add_request_to_allowlist(get_request_recorder(world), request);
+    return world_start_io_request(
+        get_request_recorder(world)->context.front.behind, request, done, arg);
 }
 
-/* ---- Dry runs ---- */
-
-static uint64_t start_dry(
+static uint64_t queue_dry_run_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
-    struct recorder *recorder = recorder_of(world);
+    struct recorder *recorder = get_request_recorder(world);
     struct dry_request *dry = malloc(sizeof *dry), **at = &recorder->pending;
     int64_t sleep_ms = request->kind == WORLD_SLEEP ? request->timeout_ms : -1;
 
-    allow_request(recorder, request);
+    add_request_to_allowlist(recorder, request);
     while (*at != NULL && (*at)->sleep_ms <= sleep_ms) {
         at = &(*at)->next;
     }
@@ -84,9 +83,9 @@ static uint64_t start_dry(
     return dry->id;
 }
 
-static void cancel_dry(struct world *world, uint64_t id)
+static void cancel_dry_run_request(struct world *world, uint64_t id)
 {
-    struct recorder *recorder = recorder_of(world);
+    struct recorder *recorder = get_request_recorder(world);
     struct dry_request *dry;
 
     LL_SEARCH_SCALAR(recorder->pending, dry, id, id);
@@ -102,8 +101,10 @@ static void on_dry_run_done(void *task, const struct policy_result *result)
     *(struct policy_task **)task = NULL;
 }
 
-/* Each bit of `failures` makes one request fail, with the exit code for "not running". */
-static void answer_task(struct recorder *recorder, struct policy_task **task, unsigned failures)
+/* Completes a policy function's pending I/O requests with fake results. Each set bit of `failures`
+ * makes one request fail with the exit code for "not running". */
+static void feed_fake_results(
+    struct recorder *recorder, struct policy_task **task, unsigned failures)
 {
     for (int i = 0; *task != NULL && recorder->pending != NULL && i < ANSWERS_MAX; i++) {
         struct dry_request next = *recorder->pending;
@@ -117,15 +118,15 @@ static void answer_task(struct recorder *recorder, struct policy_task **task, un
             .err = ""};
 
         failures >>= next.sleep_ms < 0;
-        cancel_dry(recorder->context.world, next.id);
+        cancel_dry_run_request(recorder->context.world, next.id);
         next.done(next.arg, next.id, &result);
     }
     if (*task != NULL) {
-        policy_cancel(*task);
+        policy_cancel_task(*task);
     }
 }
 
-static void run_dry(
+static void dry_run_policy_function(
     struct recorder *recorder, struct policy *policy, int node, enum policy_entry entry, int index)
 {
     int64_t deadline_ms = world_now_ms(recorder->context.world) + DRY_RUN_MS;
@@ -133,39 +134,40 @@ static void run_dry(
     struct policy_task *task;
 
     for (unsigned failures = 0; failures < 1U << VARIED_ANSWERS; failures++) {
-        task = policy_run(policy, entry, index, node, deadline_ms, on_dry_run_done, &task, &error);
-        answer_task(recorder, &task, failures);
+        task = policy_start_task(
+            policy, entry, index, node, deadline_ms, on_dry_run_done, &task, &error);
+        feed_fake_results(recorder, &task, failures);
     }
 }
 
-static void record_actions(struct recorder *recorder, struct policy *policy, int node)
+static void allowlist_policy_actions(struct recorder *recorder, struct policy *policy, int node)
 {
     const struct group_rules *rules = &policy_table(policy)->rules;
 
     for (int i = 0; i < rules->n_resources; i++) {
-        run_dry(recorder, policy, node, POLICY_RESOURCE_START, i);
-        run_dry(recorder, policy, node, POLICY_RESOURCE_STOP, i);
-        run_dry(recorder, policy, node, POLICY_RESOURCE_KILL, i);
+        dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_START, i);
+        dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_STOP, i);
+        dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_KILL, i);
     }
-    run_dry(recorder, policy, node, POLICY_SYNC, 0);
+    dry_run_policy_function(recorder, policy, node, POLICY_SYNC, 0);
     for (int i = 0; i < rules->n_fences; i++) {
-        run_dry(recorder, policy, node, POLICY_FENCE, i);
-        run_dry(recorder, policy, node, POLICY_FENCE_STATUS, i);
+        dry_run_policy_function(recorder, policy, node, POLICY_FENCE, i);
+        dry_run_policy_function(recorder, policy, node, POLICY_FENCE_STATUS, i);
     }
     for (int i = 0; i < rules->n_remediations; i++) {
         if (!policy_table(policy)->rules.remediation[i].restarts) {
-            run_dry(recorder, policy, node, POLICY_REMEDIATION, i);
+            dry_run_policy_function(recorder, policy, node, POLICY_REMEDIATION, i);
             recorder->output =
-                "1 stopped: dry run"; /* A restart goes on only after a proven stop. */
-            run_dry(recorder, policy, node, POLICY_REMEDIATION, i);
+                "1 stopped: dry run"; /* Fake a stop, so that a restart goes on to its start. */
+            dry_run_policy_function(recorder, policy, node, POLICY_REMEDIATION, i);
             recorder->output = "";
         }
     }
 }
 
-/* The process on a port is asked for if its resource is stopped. In the answer to a status check
- * the ports follow the resources that have a status command. */
-static void record_listeners(struct recorder *recorder, struct policy *policy, int node)
+/* Adds to the allowlist the commands that find which process listens on a stopped resource's port.
+ * In the status output, the ports follow the resources that have a status command. */
+static void allowlist_port_owner_lookups(struct recorder *recorder, struct policy *policy, int node)
 {
     int count = policy_table(policy)->rules.n_resources;
     char output[2 * GROUP_RESOURCES_MAX * sizeof "999 stopped: dry run"];
@@ -179,15 +181,16 @@ static void record_listeners(struct recorder *recorder, struct policy *policy, i
         for (int i = 1; i <= port_item; i++) {
             text_append(&answer, "%d %s: dry run\n", i, i == port_item ? "running" : "stopped");
         }
-        task = policy_run(
+        task = policy_start_task(
             policy, POLICY_STATUS, 0, node, world_now_ms(recorder->context.world) + DRY_RUN_MS,
             on_dry_run_done, &task, &error);
-        answer_task(recorder, &task, 0);
+        feed_fake_results(recorder, &task, 0);
     }
     recorder->output = "";
 }
 
-static void record_node(struct recorder *recorder, struct context_group *group, int node)
+static void allowlist_node_requests(
+    struct recorder *recorder, struct context_group *group, int node)
 {
     struct policy *policy = group->policy;
     const struct policy_table *table = policy_table(policy);
@@ -198,64 +201,66 @@ static void record_node(struct recorder *recorder, struct context_group *group, 
     request.u.fencing_token.epoch = 1;
     for (int op = WORLD_FENCING_TOKEN_READ; op <= WORLD_FENCING_TOKEN_TRY; op++) {
         request.u.fencing_token.op = (enum world_fencing_token_op)op;
-        allow_request(recorder, &request);
+        add_request_to_allowlist(recorder, &request);
     }
-    run_dry(recorder, policy, node, POLICY_STATUS, 0);
-    run_dry(recorder, policy, node, POLICY_STATUS, 1);
-    record_listeners(recorder, policy, node);
-    for (policy_checks(policy, &count); count > 0; count--) {
-        run_dry(recorder, policy, node, POLICY_CHECK, count - 1);
+    dry_run_policy_function(recorder, policy, node, POLICY_STATUS, 0);
+    dry_run_policy_function(recorder, policy, node, POLICY_STATUS, 1);
+    allowlist_port_owner_lookups(recorder, policy, node);
+    for (policy_readiness_checks(policy, &count); count > 0; count--) {
+        dry_run_policy_function(recorder, policy, node, POLICY_CHECK, count - 1);
     }
-    for (policy_columns(policy, &count); count > 0; count--) {
-        run_dry(recorder, policy, node, POLICY_COLUMN, count - 1);
+    for (policy_cluster_columns(policy, &count); count > 0; count--) {
+        dry_run_policy_function(recorder, policy, node, POLICY_COLUMN, count - 1);
     }
-    record_actions(recorder, policy, node);
-    /* What a remediation does depends on the probes that have failed. */
+    allowlist_policy_actions(recorder, policy, node);
+    /* A remediation's requests depend on which probes have failed, so fail each probe in turn. */
     for (int i = 0; i < table->rules.n_probes; i++) {
         struct group_health *health = &group->state->node[node].health[i], before = *health;
 
         if (table->probe[i].scripted) {
-            run_dry(recorder, policy, node, POLICY_PROBE, i);
+            dry_run_policy_function(recorder, policy, node, POLICY_PROBE, i);
         } else if (!table->rules.probe[i].external) {
-            request = policy_probe_request(policy, i, node);
-            allow_request(recorder, &request);
+            request = policy_get_probe_request(policy, i, node);
+            add_request_to_allowlist(recorder, &request);
         }
         *health = (struct group_health){.status = GROUP_FAIL, .last = GROUP_FAIL, .run = 1};
-        record_actions(recorder, policy, node);
+        allowlist_policy_actions(recorder, policy, node);
         *health = before;
     }
 }
 
-/* What an earlier configuration or version has started is checked, repaired and stopped with the
- * commands of that time. The outputs let each command succeed, so that the next one is sent. */
-static void record_old_resources(struct recorder *recorder, struct context_group *group)
+/* Records the commands stored in the journal: resources that an earlier configuration or version
+ * started are checked, repaired and stopped with those commands. The fake outputs make each command
+ * succeed, so that the next one is sent. */
+static void allowlist_commands_from_journal(struct recorder *recorder, struct context_group *group)
 {
     struct context *context = &recorder->context;
-    char *file = text_format("%s/" JOURNAL_FILE, context->state);
+    char *file = text_format_alloc("%s/" JOURNAL_FILE, context->state);
     struct policy_start_record record = {0};
     struct policy *policy = NULL;
     struct baton_error error;
     struct site site;
 
     if ((access(file, F_OK) == 0 || errno != ENOENT) &&
-        (journal_read_start_record(file, group->config->name, &record.data, &error) != BATON_OK ||
-         loader_group(context->config, group->config, context->world, &site, &policy, &error) !=
-             BATON_OK)) {
+        (journal_read_start_commands(file, group->config->name, &record.data, &error) != BATON_OK ||
+         loader_load_group_policy(
+             context->config, group->config, context->world, &site, &policy, &error) != BATON_OK)) {
         fprintf(
-            stderr, "baton: the commands of running resources may be missing: %s\n", error.text);
+            stderr, "baton: the allowlist may lack the commands of running resources: %s\n",
+            error.text);
     }
     for (int node = 0; policy != NULL && node < site.n_nodes; node++) {
-        policy_bind(policy, group->state);
-        policy_bind_start_record(policy, &record);
-        run_dry(recorder, policy, node, POLICY_STATUS, 0);
-        run_dry(recorder, policy, node, POLICY_SYNC, 0);
-        record.changed = false; /* or a start would wait for the journal */
+        policy_bind_group(policy, group->state);
+        policy_bind_saved_start_commands(policy, &record);
+        dry_run_policy_function(recorder, policy, node, POLICY_STATUS, 0);
+        dry_run_policy_function(recorder, policy, node, POLICY_SYNC, 0);
+        record.changed = false; /* else a resource's start would wait for a journal write */
         for (int i = 0; i < policy_table(policy)->rules.n_resources; i++) {
             recorder->output = "1 running: dry run";
-            run_dry(recorder, policy, node, POLICY_RESOURCE_START, i);
+            dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_START, i);
             recorder->output = "1 stopped: dry run";
-            run_dry(recorder, policy, node, POLICY_RESOURCE_STOP, i);
-            run_dry(recorder, policy, node, POLICY_RESOURCE_KILL, i);
+            dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_STOP, i);
+            dry_run_policy_function(recorder, policy, node, POLICY_RESOURCE_KILL, i);
         }
         recorder->output = "";
     }
@@ -264,9 +269,7 @@ static void record_old_resources(struct recorder *recorder, struct context_group
     free(file);
 }
 
-/* ---- The file ---- */
-
-static char *format_forced_command(json_t *allowed)
+static char *build_ssh_allowlist_script(json_t *allowed)
 {
     char *list, *quoted, *text, *script = node_script_posix.format();
     size_t len;
@@ -278,8 +281,8 @@ static char *format_forced_command(json_t *allowed)
     }
     fputs("\n\n", stream);
     fclose(stream);
-    quoted = ssh_quote((const char *const[]){list, NULL});
-    text = text_format(
+    quoted = ssh_shell_quote_argv((const char *const[]){list, NULL});
+    text = text_format_alloc(
         "#!/bin/sh\n# Written by `baton restrict` " BATON_VERSION ": see baton-security(7).\n"
         "baton_allowed=%s\n%s",
         quoted, script);
@@ -289,10 +292,10 @@ static char *format_forced_command(json_t *allowed)
     return text;
 }
 
-static int save_forced_command(const struct args *args, json_t *allowed)
+static int save_ssh_allowlist_script(const struct args *args, json_t *allowed)
 {
-    const char *file = args->word[0];
-    char *text = format_forced_command(allowed);
+    const char *file = args->arg[0];
+    char *text = build_ssh_allowlist_script(allowed);
     int count = (int)json_object_size(allowed), code = BATON_DONE;
 
     if (count == 0) {
@@ -301,10 +304,7 @@ static int save_forced_command(const struct args *args, json_t *allowed)
     } else if (!save_file(file, text, strlen(text))) {
         code = print_error(args, BATON_NO, "io", "%s: can't be written: %s", file, strerror(errno));
     } else if (args->json) {
-        json_t *answer = json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "requests", count);
-
-        print_json(answer);
-        json_decref(answer);
+        print_json_and_free(json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "requests", count));
     } else {
         printf(
             "%s allows %d requests, which are listed at its top.\n"
@@ -326,23 +326,23 @@ int command_restrict(const struct args *args)
     json_t *preflight = NULL;
     int code = BATON_NO;
 
-    if (context_open(context, args->config, args->n_words > 1 ? args->word[1] : NULL, &error) !=
+    if (context_open(context, args->config, args->n_args > 1 ? args->arg[1] : NULL, &error) !=
         BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
-        context->front.ops.start = start_for_real;
-        preflight = preflight_ask(args, context);
+        context->front.ops.start = allowlist_and_start_request;
+        preflight = preflight_run(args, context);
     }
     if (preflight != NULL) {
-        context->front.ops.start = start_dry;
-        context->front.ops.cancel = cancel_dry;
+        context->front.ops.start = queue_dry_run_request;
+        context->front.ops.cancel = cancel_dry_run_request;
         for (int i = 0; i < context->n_groups; i++) {
             for (int node = 0; node < context->group[i].config->n_nodes; node++) {
-                record_node(&recorder, &context->group[i], node);
+                allowlist_node_requests(&recorder, &context->group[i], node);
             }
-            record_old_resources(&recorder, &context->group[i]);
+            allowlist_commands_from_journal(&recorder, &context->group[i]);
         }
-        code = save_forced_command(args, recorder.allowed);
+        code = save_ssh_allowlist_script(args, recorder.allowed);
     }
     json_decref(preflight);
     json_decref(recorder.allowed);

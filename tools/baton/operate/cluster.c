@@ -1,5 +1,5 @@
-/* baton cluster: the servers, as the document's page "Failover Servers" shows them. What the policy
- * has columns for is asked of the nodes; who has which role says batond, where it runs. */
+/* baton cluster: prints a table of the servers, like SmarterMail's page "Failover Servers". The
+ * policy's columns are queried from the nodes; the roles come from batond if it is running. */
 #include "baton/cli/context.h"
 
 #include <libsmartcols.h>
@@ -14,32 +14,13 @@ struct cell {
 };
 
 struct cluster {
-    const struct args *args;
     struct context context;
-    json_t *status; /* of batond; NULL: it does not run, or does not say */
+    json_t *status; /* batond's status; NULL if it is not running or did not respond */
     int n_cells, done;
     struct cell *cell;
 };
 
-/* ---- What batond says -------------------------------------------------------------------- */
-
-static const json_t *named(const json_t *list, const char *name)
-{
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach(list, i, item)
-    {
-        if (strcmp(text_at(item, "name"), name) == 0) {
-            return item;
-        }
-    }
-    return NULL;
-}
-
-/* ---- What the nodes say ------------------------------------------------------------------ */
-
-static void on_cell(void *arg, const struct policy_result *result)
+static void on_table_cell_result(void *arg, const struct policy_result *result)
 {
     struct cell *cell = arg;
 
@@ -49,7 +30,7 @@ static void on_cell(void *arg, const struct policy_result *result)
     cell->cluster->done++;
 }
 
-static void ask_cell(
+static void query_node_for_table_cell(
     struct cluster *cluster, const struct context_group *group, int column, int node,
     const struct policy_check *check)
 {
@@ -59,47 +40,46 @@ static void ask_cell(
     cell->cluster = cluster;
     cell->outcome = GROUP_UNKNOWN;
     if (group->self != GROUP_NOBODY && group->self != node) {
-        cell->text = strdup("only its own Baton knows");
+        cell->text = strdup("known only to that server's batond");
         cluster->done++;
         return;
     }
-    cell->task = policy_run(
+    cell->task = policy_start_task(
         group->policy, POLICY_COLUMN, column, node,
-        world_now_ms(cluster->context.world) + check->timeout_ms, on_cell, cell, &error);
+        world_now_ms(cluster->context.world) + check->timeout_ms, on_table_cell_result, cell,
+        &error);
     if (cell->task == NULL) {
         cell->text = strdup(error.text);
         cluster->done++;
     }
 }
 
-/* Cells come group by group, node by node, column by column. */
-static void cluster_ask(struct cluster *cluster)
+/* Queries the nodes for each cell of the server table, ordered by group, node and column. */
+static void query_nodes_for_table(struct cluster *cluster)
 {
     const struct context *context = &cluster->context;
     size_t room = 1;
     int i, node, column, count;
 
     for (i = 0; i < context->n_groups; i++) {
-        policy_columns(context->group[i].policy, &count);
+        policy_cluster_columns(context->group[i].policy, &count);
         room += (size_t)count * (size_t)context->group[i].config->n_nodes;
     }
     cluster->cell = calloc(room, sizeof *cluster->cell);
     for (i = 0; i < context->n_groups; i++) {
         const struct context_group *group = &context->group[i];
-        const struct policy_check *checks = policy_columns(group->policy, &count);
+        const struct policy_check *checks = policy_cluster_columns(group->policy, &count);
 
         for (node = 0; node < group->config->n_nodes; node++) {
             for (column = 0; column < count; column++) {
-                ask_cell(cluster, group, column, node, &checks[column]);
+                query_node_for_table_cell(cluster, group, column, node, &checks[column]);
             }
         }
     }
 }
 
-/* ---- As JSON ----------------------------------------------------------------------------- */
-
-/* Of a node that batond tells of: its state; else what the configuration makes of it. */
-static json_t *role_of(const json_t *node, int index)
+/* Returns the node's state from batond's status, or without a status its configured role. */
+static json_t *build_role_json(const json_t *node, int index)
 {
     if (node == NULL) {
         return json_string(index == 0 ? "primary" : "standby");
@@ -110,7 +90,7 @@ static json_t *role_of(const json_t *node, int index)
     return json_string(text_at(node, "state"));
 }
 
-static json_t *server_json(
+static json_t *build_server_json(
     const struct cluster *cluster, const struct context_group *group, const json_t *status,
     int index, int *next)
 {
@@ -118,8 +98,8 @@ static json_t *server_json(
         [GROUP_UNKNOWN] = "unknown", [GROUP_OK] = "ok", [GROUP_FAIL] = "fail"};
     const struct config_node *node = &group->config->node[index];
     int column, count;
-    const struct policy_check *checks = policy_columns(group->policy, &count);
-    json_t *columns = json_array(), *server;
+    const struct policy_check *checks = policy_cluster_columns(group->policy, &count);
+    json_t *columns = json_array();
 
     for (column = 0; column < count; column++) {
         const struct cell *cell = &cluster->cell[(*next)++];
@@ -128,32 +108,33 @@ static json_t *server_json(
             columns,
             json_pack(
                 "{s:s,s:s,s:o,s:s}", "name", checks[column].name, "title", checks[column].title,
-                "value", text_json(cell->text != NULL ? cell->text : ""), "outcome",
+                "value", text_to_json_string(cell->text != NULL ? cell->text : ""), "outcome",
                 outcomes[cell->outcome]));
     }
-    server = json_pack(
+    return json_pack(
         "{s:s,s:s,s:i,s:o,s:o}", "name", node->name, "address", node->address, "priority",
-        node->priority, "role", role_of(named(json_object_get(status, "nodes"), node->name), index),
+        node->priority, "role",
+        build_role_json(
+            find_json_object_by_field(json_object_get(status, "nodes"), "name", node->name), index),
         "columns", columns);
-    return server;
 }
 
-static json_t *result_of(const struct cluster *cluster)
+static json_t *build_all_groups_json(const struct cluster *cluster)
 {
     json_t *groups = json_array();
     int i, node, next = 0;
 
     for (i = 0; i < cluster->context.n_groups; i++) {
         const struct context_group *group = &cluster->context.group[i];
-        const json_t *status =
-            named(json_object_get(cluster->status, "groups"), group->config->name);
+        const json_t *status = find_json_object_by_field(
+            json_object_get(cluster->status, "groups"), "name", group->config->name);
         json_t *servers = json_array(), *addresses = json_array();
 
         for (int n = 0; n < group->config->n_addresses; n++) {
             json_array_append_new(addresses, json_string(group->config->address[n].ip));
         }
         for (node = 0; node < group->config->n_nodes; node++) {
-            json_array_append_new(servers, server_json(cluster, group, status, node, &next));
+            json_array_append_new(servers, build_server_json(cluster, group, status, node, &next));
         }
         json_array_append_new(
             groups, json_pack(
@@ -164,41 +145,23 @@ static json_t *result_of(const struct cluster *cluster)
     return json_pack("{s:b,s:o}", "ok", 1, "groups", groups);
 }
 
-/* ---- As a table -------------------------------------------------------------------------- */
-
-static void set_cell(struct libscols_line *line, size_t column, const char *text)
-{
-    struct libscols_cell *cell = scols_line_get_cell(line, column);
-    const char *colour = print_colour(text);
-
-    scols_line_set_data(line, column, text);
-    if (cell != NULL && colour[0] != '\0') {
-        scols_cell_set_color(cell, colour);
-    }
-}
-
-static void cluster_add_line(struct libscols_table *table, const json_t *server)
+static void add_server_row(struct libscols_table *table, const json_t *server)
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
-    const json_t *column;
     char priority[32];
-    size_t i;
+    const char *fixed[] = {
+        text_at(server, "name"), text_at(server, "address"), priority, text_at(server, "role")};
+    const json_t *columns = json_object_get(server, "columns");
 
-    if (line == NULL) {
-        return;
-    }
     snprintf(priority, sizeof priority, "%lld", (long long)int_at(server, "priority"));
-    set_cell(line, 0, text_at(server, "name"));
-    set_cell(line, 1, text_at(server, "address"));
-    set_cell(line, 2, priority);
-    set_cell(line, 3, text_at(server, "role"));
-    json_array_foreach(json_object_get(server, "columns"), i, column)
-    {
-        set_cell(line, i + 4, text_at(column, "value"));
+    for (size_t i = 0; i < 4 + json_array_size(columns); i++) {
+        const char *text = i < 4 ? fixed[i] : text_at(json_array_get(columns, i - 4), "value");
+
+        status_set_table_cell(line, i, text, ansi_colour_for_status(text));
     }
 }
 
-static void print_group(const json_t *group)
+static void print_group_server_table(const json_t *group)
 {
     const json_t *addresses = json_object_get(group, "addresses");
     static const char *const heads[] = {"SERVER", "ADDRESS", "PRIORITY", "ROLE"};
@@ -206,9 +169,6 @@ static void print_group(const json_t *group)
     struct libscols_table *table = scols_new_table();
     size_t i;
 
-    if (table == NULL) {
-        return;
-    }
     for (i = 0; i < sizeof heads / sizeof heads[0]; i++) {
         scols_table_new_column(table, heads[i], 0.1, 0);
     }
@@ -217,24 +177,24 @@ static void print_group(const json_t *group)
         scols_table_new_column(table, text_at(column, "title"), 0.1, SCOLS_FL_TRUNC);
     }
     scols_table_set_column_separator(table, "  ");
-    scols_table_enable_colors(table, print_fancy());
+    scols_table_enable_colors(table, ansi_is_enabled());
     json_array_foreach(servers, i, server)
     {
-        cluster_add_line(table, server);
+        add_server_row(table, server);
     }
-    printf("%s%s%s", print_bold(), text_at(group, "group"), print_plain());
+    printf("%s%s%s", ansi_bold(), text_at(group, "group"), ansi_reset());
     for (i = 0; i < json_array_size(addresses); i++) {
         printf("  %s", json_string_value(json_array_get(addresses, i)));
     }
     if (!bool_at(group, "batond")) {
-        printf("  (batond was not asked: the roles are those of the configuration)");
+        printf("  (no status from batond: the roles are taken from the configuration)");
     }
     putchar('\n');
     scols_print_table(table);
     scols_unref_table(table);
 }
 
-static void print_result(const struct args *args, const json_t *result)
+static void print_server_tables(const struct args *args, const json_t *result)
 {
     const json_t *group;
     size_t i;
@@ -248,19 +208,17 @@ static void print_result(const struct args *args, const json_t *result)
         if (i > 0) {
             putchar('\n');
         }
-        print_group(group);
+        print_group_server_table(group);
     }
 }
 
-/* ---- The command ------------------------------------------------------------------------- */
-
-static void cluster_end(struct cluster *cluster)
+static void cluster_fini(struct cluster *cluster)
 {
     int i;
 
     for (i = 0; i < cluster->n_cells; i++) {
         if (cluster->cell[i].task != NULL) {
-            policy_cancel(cluster->cell[i].task);
+            policy_cancel_task(cluster->cell[i].task);
         }
         free(cluster->cell[i].text);
     }
@@ -271,30 +229,31 @@ static void cluster_end(struct cluster *cluster)
 
 int command_cluster(const struct args *args)
 {
-    struct cluster cluster = {.args = args};
+    struct cluster cluster = {0};
     struct baton_error error = {0};
-    const char *name = args->n_words > 0 ? args->word[0] : NULL;
-    enum baton_err err = context_open(&cluster.context, args->config, name, &error);
+    enum baton_err err =
+        context_open(&cluster.context, args->config, args_group_name(args), &error);
     int code = BATON_DONE;
 
     if (err != BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
-        cluster_end(&cluster);
+        cluster_fini(&cluster);
         return code;
     }
-    cluster_ask(&cluster);
-    cluster.status = context_status(args, cluster.context.config, NULL);
+    query_nodes_for_table(&cluster);
+    cluster.status = context_fetch_status(args, cluster.context.config, NULL);
     while (cluster.done < cluster.n_cells && !cluster.context.stopped) {
-        context_turn(&cluster.context);
+        context_run_loop_once(&cluster.context);
     }
     if (cluster.context.stopped) {
-        code = print_error(args, BATON_NO, "stopped", "stopped before all had answered");
+        code =
+            print_error(args, BATON_NO, "stopped", "interrupted before all servers had answered");
     } else {
-        json_t *result = result_of(&cluster);
+        json_t *result = build_all_groups_json(&cluster);
 
-        print_result(args, result);
+        print_server_tables(args, result);
         json_decref(result);
     }
-    cluster_end(&cluster);
+    cluster_fini(&cluster);
     return code;
 }

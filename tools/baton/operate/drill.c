@@ -1,32 +1,28 @@
-/* baton drill: a planned move there and back, now or at a time; and how it stands, for the status.
- */
+/* baton drill: moves the service to the standby and back as a test, now or at a planned time. */
 #include "baton/cli/baton.h"
-
-#include "base/date.h"
 
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
-static const char *local_time(const char *utc, char *text, size_t size)
+static const char *format_local_time(const char *utc, char *text, size_t size)
 {
     int64_t wall_ms;
 
-    return datetime_sent(utc, &wall_ms) ? print_time(wall_ms, false, text, size) : utc;
+    return datetime_parse_rfc3339(utc, &wall_ms) ? format_wall_time(wall_ms, false, text, size)
+                                                 : utc;
 }
 
-static void print_last(FILE *out, const json_t *last)
+static void print_last_drill(FILE *out, const json_t *last)
 {
-    char age[64];
-
     fprintf(
-        out, "  last drill %s%s%s, %s ago: ", print_colour(bool_at(last, "ok") ? "ok" : "fail"),
-        bool_at(last, "ok") ? "done" : "FAILED", print_plain(),
-        date_span(int_at(last, "for_ms"), age, sizeof age));
-    if (json_is_integer(json_object_get(last, "there_ms"))) {
+        out, "  last drill %s%s%s, %s ago: ",
+        ansi_colour_for_status(bool_at(last, "ok") ? "ok" : "fail"),
+        bool_at(last, "ok") ? "done" : "FAILED", ansi_reset(), duration_at(last, "for_ms").text);
+    if (json_is_integer(json_object_get(last, "failover_ms"))) {
         fprintf(
-            out, "no answer for %lld ms there, %lld ms back\n", (long long)int_at(last, "there_ms"),
-            (long long)int_at(last, "back_ms"));
+            out, "outage of %lld ms in the failover, %lld ms in the failback\n",
+            (long long)int_at(last, "failover_ms"), (long long)int_at(last, "failback_ms"));
     } else {
         fprintf(out, "%s\n", text_at(last, "text"));
     }
@@ -37,57 +33,55 @@ void status_print_drill(FILE *out, const json_t *group)
     static const struct {
         const char *name, *words;
     } phases[] = {
-        {"checking", "does the standby answer?"},
-        {"there", "it moves to the standby"},
-        {"stays", "it runs on the standby, and goes back"},
-        {"back", "it moves back"},
+        {"checking", "checking that the standby answers"},
+        {"failover", "moving the service to the standby"},
+        {"waiting", "the service runs on the standby, and will move back"},
+        {"failback", "moving the service back"},
     };
     const json_t *drill = json_object_get(group, "drill");
     const json_t *planned = json_object_get(drill, "planned");
-    char age[64], at[64];
+    char at[64];
     size_t i;
 
     for (i = 0; i < sizeof phases / sizeof phases[0]; i++) {
         if (strcmp(text_at(drill, "phase"), phases[i].name) == 0) {
             fprintf(
-                out, "  %sdrill%s  under way: %s\n", print_colour("running"), print_plain(),
-                phases[i].words);
+                out, "  %sdrill%s  under way: %s\n", ansi_colour_for_status("running"),
+                ansi_reset(), phases[i].words);
             return;
         }
     }
     if (json_is_object(planned)) {
         fprintf(
             out, "  drill planned for %s, in %s, %s\n",
-            local_time(text_at(planned, "at"), at, sizeof at),
-            date_span(int_at(planned, "in_ms"), age, sizeof age), text_at(planned, "why"));
+            format_local_time(text_at(planned, "at"), at, sizeof at),
+            duration_at(planned, "in_ms").text, text_at(planned, "why"));
     }
     if (json_is_object(json_object_get(drill, "last"))) {
-        print_last(out, json_object_get(drill, "last"));
+        print_last_drill(out, json_object_get(drill, "last"));
     }
 }
 
-static int planned(const struct args *args, json_t *request)
+static void print_drill_schedule(const struct args *args, const json_t *answer)
 {
-    int code;
-    json_t *answer = client_ask(args, request, &code);
-
-    if (answer == NULL) {
-        return code;
-    }
-    if (args->json) {
-        print_json(answer);
-    } else if (args->cancel) {
-        printf("%s: the planned drill is cancelled\n", args->word[0]);
+    if (args->cancel) {
+        printf("%s: the planned drill is cancelled\n", args->arg[0]);
     } else {
-        printf("%s:\n", args->word[0]);
+        printf("%s:\n", args->arg[0]);
         status_print_drill(stdout, answer);
     }
-    print_warning(args, answer);
-    json_decref(answer);
-    return BATON_DONE;
+    print_response_warning(args, answer);
 }
 
-static int ask_about_reset(const struct args *args, const char *node)
+static void print_drill_begun(const struct args *args, const json_t *answer)
+{
+    (void)answer;
+    printf(
+        "the drill of %s has begun; follow it with: baton status %s --watch\n", args->arg[0],
+        args->arg[0]);
+}
+
+static int prompt_before_fencing_node(const struct args *args, const char *node)
 {
     char line[16] = "";
 
@@ -101,26 +95,28 @@ static int ask_about_reset(const struct args *args, const char *node)
     fprintf(stderr, "Fence %s now? [y/N] ", node);
     if (fgets(line, sizeof line, stdin) == NULL ||
         (strcasecmp(line, "y\n") != 0 && strcasecmp(line, "yes\n") != 0)) {
-        return print_error(args, BATON_REFUSED, "refused", "nothing was done: the answer was no");
+        return print_error(args, BATON_NO, "refused", "nothing was done: the answer was no");
     }
     return BATON_DONE;
 }
 
-/* Shows the warning. `request` then names the node, so that batond resets no other one if the
- * service moves before the answer. Returns the exit code. */
+/* Warns that the drill resets the active node, and asks for confirmation. Adds the node's name to
+ * `request`, so that batond resets no other node if the service moves meanwhile. Returns the exit
+ * code. */
 static int confirm_fence_drill(const struct args *args, json_t *request)
 {
-    json_t *preview = move_request(args, "drill"), *answer;
+    json_t *preview = build_operator_command_request(args, "drill"), *answer;
     int code;
 
     json_object_set_new(preview, "fence", json_true());
     json_object_set_new(preview, "dry_run", json_true());
-    answer = client_ask(args, preview, &code);
+    answer = client_call(args, preview, &code);
     if (answer == NULL) {
         return code;
     }
     fprintf(stderr, "WARNING: %s\n", text_at(answer, "text"));
-    code = args->yes ? BATON_DONE : ask_about_reset(args, text_at(answer, "active_node"));
+    code =
+        args->yes ? BATON_DONE : prompt_before_fencing_node(args, text_at(answer, "active_node"));
     json_object_set_new(request, "fence", json_true());
     json_object_set(request, "node", json_object_get(answer, "active_node"));
     json_decref(answer);
@@ -129,7 +125,7 @@ static int confirm_fence_drill(const struct args *args, json_t *request)
 
 int command_drill(const struct args *args)
 {
-    json_t *request, *answer;
+    json_t *request;
     struct baton_error error;
     char at[DATE_SIZE];
     int64_t at_ms = 0;
@@ -145,10 +141,11 @@ int command_drill(const struct args *args)
             args, BATON_USAGE, "usage",
             "a fence drill can't be planned: leave out --at and --cancel");
     }
-    if (args->at != NULL && datetime_ahead(args->at, datetime_now(), &at_ms, &error) != BATON_OK) {
+    if (args->at != NULL &&
+        datetime_parse_future(args->at, datetime_now(), &at_ms, &error) != BATON_OK) {
         return print_error(args, BATON_USAGE, "usage", "--at %s", error.text);
     }
-    request = move_request(args, "drill");
+    request = build_operator_command_request(args, "drill");
     code = args->test_fence ? confirm_fence_drill(args, request) : BATON_DONE;
     if (code != BATON_DONE) {
         json_decref(request);
@@ -156,28 +153,16 @@ int command_drill(const struct args *args)
     }
     if (args->wait) {
         json_object_set_new(request, "wait", json_true());
-        return move_follow(args, request);
+        return send_command_and_show_progress(args, request);
     }
     if (args->at != NULL) {
-        /* In UTC, so that it means the same to batond, whatever its time zone. */
-        json_object_set_new(request, "at", json_string(date_text(at_ms, false, at)));
-        return planned(args, request);
+        /* The time is sent in UTC, because batond may use another time zone. */
+        json_object_set_new(request, "at", json_string(date_format(at_ms, false, at)));
+        return client_call_and_print(args, request, print_drill_schedule);
     }
     if (args->cancel) {
         json_object_set_new(request, "cancel", json_true());
-        return planned(args, request);
+        return client_call_and_print(args, request, print_drill_schedule);
     }
-    answer = client_ask(args, request, &code);
-    if (answer == NULL) {
-        return code;
-    }
-    if (args->json) {
-        print_json(answer);
-    } else {
-        printf(
-            "the drill of %s has begun; follow it with: baton status %s --watch\n", args->word[0],
-            args->word[0]);
-    }
-    json_decref(answer);
-    return BATON_DONE;
+    return client_call_and_print(args, request, print_drill_begun);
 }

@@ -1,59 +1,49 @@
-/* A Baton on every node, in words: whose Baton decides, and how the lease stands. */
+/* Prints the status lines for a group with batond on every node: which daemon makes the decisions,
+ * the group's etcd lease, and the guardian process that stops the service if batond fails. */
 #include "baton/cli/baton.h"
 
 #include <string.h>
 
-static const json_t *part(const json_t *group, const char *name)
+static void print_which_peer_controls_group(FILE *out, const json_t *peers)
 {
-    return json_object_get(json_object_get(group, "peers"), name);
-}
-
-static void print_who(FILE *out, const json_t *group)
-{
-    const json_t *peers = json_object_get(group, "peers");
-    char age[64];
-
     fprintf(out, "  this is %s; ", text_at(peers, "self"));
     if (int_at(peers, "stale_ms") > 0) {
         fprintf(
-            out, "%sno news of the other nodes for %s%s\n", print_colour("fail"),
-            date_span(int_at(peers, "stale_ms"), age, sizeof age), print_plain());
-    } else if (text_at(part(group, "failsafe"), "active_node")[0] != '\0') {
-        fputs("it does not take the baton while the active node asks for consent\n", out);
-    } else if (bool_at(peers, "stranger")) {
+            out, "%sno update from the other nodes for %s%s\n", ansi_colour_for_status("fail"),
+            duration_at(peers, "stale_ms").text, ansi_reset());
+    } else if (text_at(json_object_get(peers, "failsafe"), "active_node")[0] != '\0') {
+        fputs("this node won't take over while the active node asks to serve without etcd\n", out);
+    } else if (bool_at(peers, "unknown_owner")) {
         fprintf(
             out,
-            "%sthe store names an active node that is not configured here%s: nobody takes it\n",
-            print_colour("fail"), print_plain());
-    } else if (!bool_at(peers, "told")) {
+            "%setcd names an active node that is not configured here%s, so no node takes over\n",
+            ansi_colour_for_status("fail"), ansi_reset());
+    } else if (!bool_at(peers, "has_snapshot")) {
         fprintf(
-            out, "%sthe store has not answered yet%s\n", print_colour("unknown"), print_plain());
-    } else if (text_at(peers, "decides")[0] == '\0') {
-        fputs("the baton is free: each Baton decides for its own node\n", out);
-    } else if (strcmp(text_at(peers, "decides"), text_at(peers, "self")) == 0) {
-        fputs("its own Baton decides\n", out);
+            out, "%setcd has not answered yet%s\n", ansi_colour_for_status("unknown"),
+            ansi_reset());
+    } else if (text_at(peers, "owner")[0] == '\0') {
+        fputs("no node owns the group: each batond decides whether its node takes over\n", out);
+    } else if (strcmp(text_at(peers, "owner"), text_at(peers, "self")) == 0) {
+        fputs("the local batond controls the group\n", out);
     } else {
-        fprintf(out, "the Baton of %s decides\n", text_at(peers, "decides"));
+        fprintf(out, "batond on %s controls the group\n", text_at(peers, "owner"));
     }
 }
 
-static void print_lease(FILE *out, const json_t *group)
+static void print_group_lease(FILE *out, const json_t *peers)
 {
-    const json_t *lease = part(group, "lease");
-    bool mine = bool_at(json_object_get(group, "peers"), "mine");
-    char text[64];
+    const json_t *lease = json_object_get(peers, "lease");
+    bool mine = bool_at(peers, "mine");
 
     fputs("    lease     ", out);
-    if (mine && json_is_integer(json_object_get(lease, "proven_for_ms"))) {
-        fprintf(
-            out, "proven for %s more; ",
-            date_span(int_at(lease, "proven_for_ms"), text, sizeof text));
+    if (mine && json_is_integer(json_object_get(lease, "valid_for_ms"))) {
+        fprintf(out, "valid for another %s; ", duration_at(lease, "valid_for_ms").text);
     } else if (mine) {
-        fprintf(out, "%snot proven any more%s; ", print_colour("fail"), print_plain());
+        fprintf(out, "%smay have expired%s; ", ansi_colour_for_status("fail"), ansi_reset());
     }
     if (json_is_integer(json_object_get(lease, "renewed_ago_ms"))) {
-        fprintf(
-            out, "renewed %s ago", date_span(int_at(lease, "renewed_ago_ms"), text, sizeof text));
+        fprintf(out, "renewed %s ago", duration_at(lease, "renewed_ago_ms").text);
     } else {
         fputs("not renewed yet", out);
     }
@@ -61,75 +51,72 @@ static void print_lease(FILE *out, const json_t *group)
         fprintf(out, " at %s", text_at(lease, "store"));
     }
     fprintf(
-        out, ", %lld times and %lld failed\n", (long long)int_at(lease, "renewals"),
+        out, ", %lld renewals, %lld failed\n", (long long)int_at(lease, "renewals"),
         (long long)int_at(lease, "failures"));
     if (text_at(lease, "error")[0] != '\0') {
         fprintf(
-            out, "              %s%s%s\n", print_colour("fail"), text_at(lease, "error"),
-            print_plain());
+            out, "              %s%s%s\n", ansi_colour_for_status("fail"), text_at(lease, "error"),
+            ansi_reset());
     } else if (text_at(lease, "refusal")[0] != '\0') {
         fprintf(
-            out, "              %snothing can be written%s: %s\n", print_colour("fail"),
-            print_plain(), text_at(lease, "refusal"));
+            out, "              %setcd rejects writes%s: %s\n", ansi_colour_for_status("fail"),
+            ansi_reset(), text_at(lease, "refusal"));
     }
 }
 
-static void print_guardian(FILE *out, const json_t *group)
+static void print_guardian_process_status(FILE *out, const json_t *peers)
 {
-    const json_t *guardian = part(group, "guardian");
-    char text[64];
+    const json_t *guardian = json_object_get(peers, "guardian");
 
     if (text_at(guardian, "error")[0] != '\0') {
         fprintf(
-            out, "    guardian  %snone%s: %s\n", print_colour("fail"), print_plain(),
+            out, "    guardian  %snone%s: %s\n", ansi_colour_for_status("fail"), ansi_reset(),
             text_at(guardian, "error"));
     } else if (bool_at(guardian, "armed")) {
         fprintf(
-            out, "    guardian  armed, stops it in %s unless batond renews it\n",
-            date_span(int_at(guardian, "stops_in_ms"), text, sizeof text));
+            out, "    guardian  armed, stops the service in %s unless batond renews the deadline\n",
+            duration_at(guardian, "stops_in_ms").text);
     }
 }
 
-static void print_failsafe(FILE *out, const json_t *group)
+static void print_etcd_outage_status(FILE *out, const json_t *peers)
 {
-    const json_t *failsafe = part(group, "failsafe");
-    char text[64];
+    const json_t *failsafe = json_object_get(peers, "failsafe");
 
     if (bool_at(failsafe, "serves")) {
         fprintf(
-            out, "    failsafe  %sthe store is out of reach%s; all other nodes consented %s ago\n",
-            print_colour("unknown"), print_plain(),
-            date_span(int_at(failsafe, "vouched_ago_ms"), text, sizeof text));
-    } else if (bool_at(failsafe, "asks")) {
+            out, "    failsafe  %setcd is unreachable%s; all other nodes consented %s ago\n",
+            ansi_colour_for_status("unknown"), ansi_reset(),
+            duration_at(failsafe, "consent_age_ms").text);
+    } else if (bool_at(failsafe, "requesting")) {
         fprintf(
-            out, "    failsafe  %sthe store is out of reach%s; asks the other nodes\n",
-            print_colour("unknown"), print_plain());
+            out, "    failsafe  %setcd is unreachable%s; asking the other nodes for consent\n",
+            ansi_colour_for_status("unknown"), ansi_reset());
     }
     if (text_at(failsafe, "error")[0] != '\0') {
         fprintf(out, "              %s\n", text_at(failsafe, "error"));
     }
 }
 
-void peers_print(FILE *out, const json_t *group)
+void peers_print_status(FILE *out, const json_t *group)
 {
     const json_t *peers = json_object_get(group, "peers");
-    char text[64];
 
     if (!json_is_object(peers)) {
         return;
     }
-    print_who(out, group);
-    print_lease(out, group);
-    print_guardian(out, group);
-    print_failsafe(out, group);
-    if (json_is_integer(json_object_get(peers, "promised_for_ms"))) {
+    print_which_peer_controls_group(out, peers);
+    print_group_lease(out, peers);
+    print_guardian_process_status(out, peers);
+    print_etcd_outage_status(out, peers);
+    if (json_is_integer(json_object_get(peers, "consent_given_for_ms"))) {
         fprintf(
-            out, "    consent   takes no baton for %s\n",
-            date_span(int_at(peers, "promised_for_ms"), text, sizeof text));
+            out, "    consent   this node has promised not to take over for %s\n",
+            duration_at(peers, "consent_given_for_ms").text);
     }
 }
 
-const char *peers_node(const json_t *node, char *text, size_t size)
+const char *peers_format_liveness(const json_t *node, char *text, size_t size)
 {
     const char *blocked = text_at(node, "blocked");
 
@@ -139,13 +126,13 @@ const char *peers_node(const json_t *node, char *text, size_t size)
     return text;
 }
 
-void peers_print_passed(const json_t *answer, const char *what, const char *group)
+void peers_print_forwarding_notice(const json_t *answer, const char *group)
 {
-    const char *decides = text_at(answer, "decides");
+    const char *owner = text_at(answer, "owner");
 
-    if (decides[0] != '\0') {
-        printf("the %s of %s is passed on to the Baton of %s", what, group, decides);
+    if (owner[0] != '\0') {
+        printf("the move of %s was forwarded to batond on %s", group, owner);
     } else {
-        printf("the %s of %s is passed on to all Batons", what, group);
+        printf("the move of %s was forwarded to all peers", group);
     }
 }

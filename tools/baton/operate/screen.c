@@ -2,7 +2,6 @@
 
 #include "baton/cli/baton.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -10,80 +9,72 @@
 #include <termios.h>
 #include <unistd.h>
 
-#define ENTER "\033[?1049h\033[?25l\033[2J" /* the other screen, no cursor */
+#define ENTER "\033[?1049h\033[?25l\033[2J" /* alternate screen, cursor hidden */
 #define LEAVE "\033[?25h\033[?1049l"
 
-static volatile sig_atomic_t left, stopped;
-static struct termios before;
-static bool keys;      /* there is a terminal that they are typed at */
-static char typed[64]; /* and not yet obeyed: a key that is held comes many times at once */
+static volatile sig_atomic_t must_quit, must_suspend;
+static struct termios saved_termios;
+static bool has_tty;   /* stdin is a terminal */
+static char typed[64]; /* unprocessed input; key repeat delivers several keys at once */
 
-static void on_end(int number)
+static void on_quit_signal(int number)
 {
     (void)number;
-    left = 1;
+    must_quit = 1;
 }
 
-static void on_stop(int number)
+static void on_suspend_signal(int number)
 {
     (void)number;
-    stopped = 1;
+    must_suspend = 1;
 }
 
-/* Nothing to do: that poll ends is enough, the size is asked for each time. */
-static void on_size(int number)
+/* Does nothing: SIGWINCH only has to interrupt poll, since each redraw queries the size. */
+static void on_resize_signal(int number)
 {
     (void)number;
 }
 
-/* Whole, also where a signal comes in between. */
-static void screen_put(const char *text, size_t len)
+/* Writes `text` to stdout, after any buffered output. */
+static void screen_write(const char *text, size_t len)
 {
     fflush(stdout);
-    while (len > 0) {
-        ssize_t n = write(STDOUT_FILENO, text, len);
-
-        if (n < 0 && errno != EINTR) {
-            return;
-        }
-        text += n > 0 ? n : 0;
-        len -= n > 0 ? (size_t)n : 0;
-    }
+    save_write_all(STDOUT_FILENO, text, len);
 }
 
-static void enter(void)
+static void enter_alternate_screen(void)
 {
-    struct termios raw = before;
+    struct termios raw = saved_termios;
 
-    if (keys) {
+    if (has_tty) {
         raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
         tcsetattr(STDIN_FILENO, TCSANOW, &raw);
     }
-    screen_put(ENTER, sizeof ENTER - 1);
+    screen_write(ENTER, sizeof ENTER - 1);
 }
 
-void screen_begin(void)
+void screen_enter_fullscreen(void)
 {
     static const int ends[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
-    struct sigaction action = {.sa_handler = on_end}; /* no restart: poll ends */
+    struct sigaction action = {.sa_handler = on_quit_signal}; /* signals must interrupt poll */
     size_t i;
 
     for (i = 0; i < sizeof ends / sizeof ends[0]; i++) {
         sigaction(ends[i], &action, NULL);
     }
-    action.sa_handler = on_stop;
+    action.sa_handler = on_suspend_signal;
     sigaction(SIGTSTP, &action, NULL);
-    action.sa_handler = on_size;
+    action.sa_handler = on_resize_signal;
     sigaction(SIGWINCH, &action, NULL);
-    keys = tcgetattr(STDIN_FILENO, &before) == 0;
-    enter();
+    has_tty = tcgetattr(STDIN_FILENO, &saved_termios) == 0;
+    enter_alternate_screen();
 }
 
-void screen_end(void)
+void screen_leave_fullscreen(void)
 {
-    screen_put(LEAVE, sizeof LEAVE - 1);
-    if (keys) {
-        tcsetattr(STDIN_FILENO, TCSANOW, &before);
+    screen_write(LEAVE, sizeof LEAVE - 1);
+    if (has_tty) {
+        tcsetattr(STDIN_FILENO, TCSANOW, &saved_termios);
     }
 }
 
@@ -105,7 +96,7 @@ static enum screen_key read_key(void)
     if (typed[0] == '\0') {
         n = read(STDIN_FILENO, typed, sizeof typed - 1);
         if (n <= 0) {
-            return SCREEN_LEAVE; /* the terminal is gone */
+            return SCREEN_LEAVE; /* EOF or error: the terminal was closed */
         }
         typed[n] = '\0';
     }
@@ -121,23 +112,23 @@ static enum screen_key read_key(void)
     return SCREEN_OTHER;
 }
 
-enum screen_key screen_wait(int fd, int wait_ms)
+enum screen_key screen_wait_for_key_or_fd(int fd, int wait_ms)
 {
     struct pollfd wait[2] = {{.fd = STDIN_FILENO, .events = POLLIN}, {.fd = fd, .events = POLLIN}};
 
     if (typed[0] != '\0' || (poll(wait, 2, wait_ms) > 0 && wait[0].revents != 0)) {
         return read_key();
     }
-    if (stopped) { /* as every program: the shell's own screen, until it goes on */
-        stopped = 0;
-        screen_end();
+    if (must_suspend) { /* Ctrl-Z: restore the shell's screen until the process is continued */
+        must_suspend = 0;
+        screen_leave_fullscreen();
         raise(SIGSTOP);
-        enter();
+        enter_alternate_screen();
     }
-    return left ? SCREEN_LEAVE : SCREEN_NONE;
+    return must_quit ? SCREEN_LEAVE : SCREEN_NONE;
 }
 
-/* One write for all, so that no half of it is ever seen. */
+/* Writes the whole frame at once, so that a partial frame is never visible. */
 int screen_draw(const char *text, int top, const char *foot)
 {
     int rows, columns, lines = 0, row;
@@ -146,7 +137,7 @@ int screen_draw(const char *text, int top, const char *foot)
     const char *at;
     FILE *out;
 
-    print_size(&rows, &columns);
+    get_terminal_size(&rows, &columns);
     for (at = strchr(text, '\n'); at != NULL; at = strchr(at + 1, '\n')) {
         lines++;
     }
@@ -164,13 +155,13 @@ int screen_draw(const char *text, int top, const char *foot)
         at += len + (at[len] == '\n');
     }
     fprintf(
-        out, "%s%.*s%s%s\033[K", print_dim(), columns - 1, foot,
+        out, "%s%.*s%s%s\033[K", ansi_dim(), columns - 1, foot,
         lines > top + rows - 1 ? "  ↓ more"
         : top > 0              ? "  ↑ more"
                                : "",
-        print_plain());
+        ansi_reset());
     fclose(out);
-    screen_put(frame, size);
+    screen_write(frame, size);
     free(frame);
     return top;
 }

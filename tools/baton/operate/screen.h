@@ -1,13 +1,12 @@
-/* The terminal as one screen that is drawn anew: its modes, its keys, its size.
+/* Full-screen terminal output: terminal modes, key input and redrawing.
  *
- * It is the terminal's other screen: what stood there before is back when it ends, by a key, a
- * signal or an error. One process has one.
- */
+ * The output uses the terminal's alternate screen, so the previous contents return when the program
+ * ends by a key, a signal or an error. A process has only one screen. */
 #ifndef BATON_OPERATE_SCREEN_H
 #define BATON_OPERATE_SCREEN_H
 
 enum screen_key {
-    SCREEN_NONE = 0, /* nothing was typed; something else may have come */
+    SCREEN_NONE = 0, /* no key: a timeout, a resize or other input */
     SCREEN_LEAVE,
     SCREEN_HELP,
     SCREEN_UP,
@@ -17,15 +16,15 @@ enum screen_key {
     SCREEN_OTHER
 };
 
-void screen_begin(void);
-void screen_end(void);
+void screen_enter_fullscreen(void);
+void screen_leave_fullscreen(void);
 
-/* Wait for a key, for `fd` (-1: none), a new size, or so long. SCREEN_LEAVE also after a signal
- * that ends a program. */
-enum screen_key screen_wait(int fd, int wait_ms);
+/* Waits up to `wait_ms` for a key, a resize, or input on `fd` (-1: none). Also returns SCREEN_LEAVE
+ * after a termination signal. */
+enum screen_key screen_wait_for_key_or_fd(int fd, int wait_ms);
 
-/* The lines of `text` from `top` on, and `foot` in the last row. Lines have to fit. Returns `top`
- * as it was used: never further down than the last full page. */
+/* Draws `text` from line `top` on, with `foot` in the last row. The lines must fit the width.
+ * Returns `top`, clamped so that the view does not scroll past the last full page. */
 int screen_draw(const char *text, int top, const char *foot);
 
 #endif

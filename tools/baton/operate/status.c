@@ -1,4 +1,4 @@
-/* baton status, baton why: how a group is, in words for the middle of the night. */
+/* baton status and baton why: print the state of a group as text for the person on call. */
 #include "api/status/verdict.h"
 #include "baton/cli/baton.h"
 
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- The table of nodes --------------------------------------------------------------- */
+/* ---- The table of nodes ---- */
 
 enum {
     NODE,
@@ -14,24 +14,23 @@ enum {
     SINCE,
     HEALTHY,
     STATUS,
-    BATON, /* among peers */
+    PEER, /* column shown only if batond runs on every node */
     PROBES,
     REASON,
     COLUMNS
 };
 
-static void set_cell(struct libscols_line *line, int column, const char *text, const char *colour)
+void status_set_table_cell(
+    struct libscols_line *line, size_t column, const char *text, const char *colour)
 {
-    struct libscols_cell *cell = scols_line_get_cell(line, (size_t)column);
-
-    scols_line_set_data(line, (size_t)column, text);
-    if (cell != NULL && colour[0] != '\0') {
-        scols_cell_set_color(cell, colour);
+    scols_line_set_data(line, column, text);
+    if (colour[0] != '\0') {
+        scols_cell_set_color(scols_line_get_cell(line, column), colour);
     }
 }
 
-/* Only what is not well is named; all well is one word. */
-static const char *sum_up_probes(const json_t *node, char *text, size_t size)
+/* Lists the probes that are not ok. If there are none, formats a summary such as "3 ok". */
+static const char *summarize_probes(const json_t *node, char *text, size_t size)
 {
     const json_t *probes = json_object_get(node, "probes"), *probe;
     size_t i, used = 0;
@@ -58,31 +57,30 @@ static const char *sum_up_probes(const json_t *node, char *text, size_t size)
     return text;
 }
 
-static void add_node(struct libscols_table *table, const json_t *node)
+static void add_node_row(struct libscols_table *table, const json_t *node)
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
     const char *state = text_at(node, "state");
-    char name[128], age[64], probes[512], own[96];
+    char name[128], probes[512], own[96];
 
-    if (line == NULL) {
-        return;
-    }
     snprintf(
         name, sizeof name, "%s %s", bool_at(node, "owns_group") ? "*" : " ", text_at(node, "name"));
-    set_cell(line, NODE, name, bool_at(node, "owns_group") ? print_bold() : "");
-    set_cell(line, STATE, state, print_colour(state));
-    set_cell(line, SINCE, date_span(int_at(node, "for_ms"), age, sizeof age), "");
-    set_cell(line, HEALTHY, text_at(node, "healthy"), print_colour(text_at(node, "healthy")));
-    set_cell(line, STATUS, text_at(node, "status"), "");
-    set_cell(
-        line, BATON, peers_node(node, own, sizeof own),
-        bool_at(node, "alive") ? "" : print_colour("fail"));
-    set_cell(line, PROBES, sum_up_probes(node, probes, sizeof probes), "");
-    set_cell(line, REASON, text_at(node, "health_why"), "");
+    status_set_table_cell(line, NODE, name, bool_at(node, "owns_group") ? ansi_bold() : "");
+    status_set_table_cell(line, STATE, state, ansi_colour_for_status(state));
+    status_set_table_cell(line, SINCE, duration_at(node, "for_ms").text, "");
+    status_set_table_cell(
+        line, HEALTHY, text_at(node, "healthy"), ansi_colour_for_status(text_at(node, "healthy")));
+    status_set_table_cell(line, STATUS, text_at(node, "status"), "");
+    status_set_table_cell(
+        line, PEER, peers_format_liveness(node, own, sizeof own),
+        bool_at(node, "alive") ? "" : ansi_colour_for_status("fail"));
+    status_set_table_cell(line, PROBES, summarize_probes(node, probes, sizeof probes), "");
+    status_set_table_cell(line, REASON, text_at(node, "health_why"), "");
 }
 
-/* On a terminal a reason has the line below its node, so that the table stays narrow. */
-static void print_with_reasons(FILE *out, struct libscols_table *table, const json_t *nodes)
+/* Prints the node table with the reason below each unhealthy node, to keep the table narrow. */
+static void print_node_table_with_reasons(
+    FILE *out, struct libscols_table *table, const json_t *nodes)
 {
     char *text = NULL, *line, *save = NULL;
     size_t i = 0;
@@ -102,9 +100,9 @@ static void print_with_reasons(FILE *out, struct libscols_table *table, const js
     free(text);
 }
 
-/* Who can't be looked at may still be healthy, but can't be confirmed stopped when something moves.
- */
-static void print_unseen(FILE *out, const json_t *nodes)
+/* Prints the nodes whose status check failed. Such a node may be healthy, but can't be confirmed
+ * stopped in a move. */
+static void print_failed_status_checks(FILE *out, const json_t *nodes)
 {
     const json_t *node;
     size_t i;
@@ -123,78 +121,74 @@ static void print_unseen(FILE *out, const json_t *nodes)
 static void print_nodes(FILE *out, const json_t *group)
 {
     static const char *const heads[COLUMNS] = {"  NODE", "STATE", "FOR",    "HEALTHY",
-                                               "STATUS", "BATON", "PROBES", "WHY"};
+                                               "STATUS", "PEER",  "PROBES", "WHY"};
     const json_t *nodes = json_object_get(group, "nodes");
     bool peers = json_is_object(json_object_get(group, "peers"));
     struct libscols_table *table = scols_new_table();
     const json_t *node;
     size_t i;
 
-    if (table == NULL) {
-        return;
-    }
     for (i = 0; i < COLUMNS; i++) {
         scols_table_new_column(
             table, heads[i], i == REASON ? 0.4 : 0.1,
-            (i == BATON && !peers) || (i == REASON && print_terminal()) ? SCOLS_FL_HIDDEN : 0);
+            (i == PEER && !peers) || (i == REASON && stdout_is_tty()) ? SCOLS_FL_HIDDEN : 0);
     }
     scols_table_set_column_separator(table, "  ");
-    scols_table_enable_colors(table, print_fancy());
+    scols_table_enable_colors(table, ansi_is_enabled());
     scols_table_set_stream(table, out);
     json_array_foreach(nodes, i, node)
     {
-        add_node(table, node);
+        add_node_row(table, node);
     }
-    if (print_terminal()) {
-        scols_table_set_termforce(table, SCOLS_TERMFORCE_NEVER); /* folded later */
-        print_with_reasons(out, table, nodes);
+    if (stdout_is_tty()) {
+        /* don't fit the table to the terminal */
+        scols_table_set_termforce(table, SCOLS_TERMFORCE_NEVER);
+        print_node_table_with_reasons(out, table, nodes);
     } else {
         scols_print_table(table);
     }
     scols_unref_table(table);
-    print_unseen(out, nodes);
+    print_failed_status_checks(out, nodes);
 }
 
-/* ---- The table of resources ------------------------------------------------------------ */
+/* ---- The table of resources ---- */
 
-static bool is_settled(const json_t *resource)
+static bool is_running_or_stopped(const json_t *resource)
 {
     const char *state = text_at(resource, "state");
 
     return strcmp(state, "running") == 0 || strcmp(state, "stopped") == 0;
 }
 
-/* "running", "starting 45 s"; or "was running" if the node does not answer. */
+/* Sets a cell to "running" or "starting for 45 s"; to "was running" if the node is silent. */
 static void set_resource_cell(
-    struct libscols_line *line, int column, const json_t *node, const json_t *resource)
+    struct libscols_line *line, size_t column, const json_t *node, const json_t *resource)
 {
     const char *state = text_at(resource, "state");
     bool known = strcmp(state, "unknown") != 0;
     bool old =
         known && strcmp(text_at(node, "status"), "unknown") == 0 && !bool_at(node, "answers");
-    bool timed = known && !old && !is_settled(resource);
-    char text[128], age[64];
+    bool timed = known && !old && !is_running_or_stopped(resource);
+    char text[128];
 
     snprintf(
         text, sizeof text, "%s%s%s%s", old ? "was " : "", state, timed ? " for " : "",
-        timed ? date_span(int_at(resource, "for_ms"), age, sizeof age) : "");
-    set_cell(
+        timed ? duration_at(resource, "for_ms").text : "");
+    status_set_table_cell(
         line, column, text,
-        timed ? print_colour(strcmp(state, "failed") == 0 ? "fail" : "paused") : "");
+        timed ? ansi_colour_for_status(strcmp(state, "failed") == 0 ? "fail" : "paused") : "");
 }
 
-/* What a cell has no room for: why a resource is not settled, a failed start, a foreign listener.
- */
-static void print_resource_details(FILE *out, const json_t *node)
+/* Prints details that don't fit a cell: resource errors, failed starts, unexpected listeners. */
+static void print_resource_errors(FILE *out, const json_t *node)
 {
     const json_t *failure = json_object_get(node, "start_failure"), *resource;
     const char *name = text_at(node, "name");
-    char age[64];
     size_t i;
 
     json_array_foreach(json_object_get(node, "resources"), i, resource)
     {
-        if (!is_settled(resource) && text_at(resource, "detail")[0] != '\0') {
+        if (!is_running_or_stopped(resource) && text_at(resource, "detail")[0] != '\0') {
             fprintf(
                 out, "  %s on %s: %s\n", text_at(resource, "name"), name,
                 text_at(resource, "detail"));
@@ -203,7 +197,7 @@ static void print_resource_details(FILE *out, const json_t *node)
     if (json_is_object(failure)) {
         fprintf(
             out, "  \"%s\" failed on %s %s ago: %s\n", text_at(failure, "step"), name,
-            date_span(int_at(failure, "age_ms"), age, sizeof age), text_at(failure, "error"));
+            duration_at(failure, "age_ms").text, text_at(failure, "error"));
     }
     if (text_at(node, "stop_error")[0] != '\0') {
         fprintf(out, "  the last stop failed: %s\n", text_at(node, "stop_error"));
@@ -213,7 +207,7 @@ static void print_resource_details(FILE *out, const json_t *node)
     }
 }
 
-static bool are_alike_addresses(const json_t *nodes, size_t first, size_t second)
+static bool are_addresses_in_same_state(const json_t *nodes, size_t first, size_t second)
 {
     const json_t *node;
     size_t i;
@@ -232,16 +226,13 @@ static bool are_alike_addresses(const json_t *nodes, size_t first, size_t second
     return true;
 }
 
-/* A row for each resource, a column for each node. Many addresses in one state share a row. */
+/* Prints a table of resources by nodes. Five or more addresses in the same state share a row. */
 static void print_resources(FILE *out, const json_t *nodes)
 {
     const json_t *first = json_object_get(json_array_get(nodes, 0), "resources"), *node, *resource;
     struct libscols_table *table = scols_new_table();
     size_t row, i;
 
-    if (table == NULL) {
-        return;
-    }
     scols_table_new_column(table, "  RESOURCE", 0, 0);
     json_array_foreach(nodes, i, node)
     {
@@ -253,7 +244,7 @@ static void print_resources(FILE *out, const json_t *nodes)
         char name[128], more[32] = "";
         size_t alike = 0;
 
-        while (are_alike_addresses(nodes, row, row + alike + 1)) {
+        while (are_addresses_in_same_state(nodes, row, row + alike + 1)) {
             alike++;
         }
         if (alike >= 4) {
@@ -261,15 +252,15 @@ static void print_resources(FILE *out, const json_t *nodes)
             row += alike;
         }
         snprintf(name, sizeof name, "  %s%s", text_at(resource, "name"), more);
-        set_cell(line, 0, name, "");
+        status_set_table_cell(line, 0, name, "");
         json_array_foreach(nodes, i, node)
         {
             set_resource_cell(
-                line, (int)i + 1, node, json_array_get(json_object_get(node, "resources"), row));
+                line, i + 1, node, json_array_get(json_object_get(node, "resources"), row));
         }
     }
     scols_table_set_column_separator(table, "  ");
-    scols_table_enable_colors(table, print_fancy());
+    scols_table_enable_colors(table, ansi_is_enabled());
     scols_table_set_termforce(table, SCOLS_TERMFORCE_NEVER);
     scols_table_set_stream(table, out);
     if (json_array_size(first) > 0) {
@@ -278,93 +269,86 @@ static void print_resources(FILE *out, const json_t *nodes)
     scols_unref_table(table);
     json_array_foreach(nodes, i, node)
     {
-        print_resource_details(out, node);
+        print_resource_errors(out, node);
     }
 }
 
-static void print_wait(FILE *out, const json_t *wait)
+static void print_awaited_step(FILE *out, const json_t *wait)
 {
-    char age[64];
-
     if (!json_is_object(wait)) {
         return;
     }
     fprintf(
-        out, "  %swaiting%s  %s on %s, for %s", print_colour("running"), print_plain(),
-        text_at(wait, "what"), text_at(wait, "node"),
-        date_span(int_at(wait, "for_ms"), age, sizeof age));
+        out, "  %swaiting%s  %s on %s, for %s", ansi_colour_for_status("running"), ansi_reset(),
+        text_at(wait, "what"), text_at(wait, "node"), duration_at(wait, "for_ms").text);
     if (json_object_get(wait, "due_in_ms") != NULL) {
-        fprintf(out, "; timeout in %s", date_span(int_at(wait, "due_in_ms"), age, sizeof age));
+        fprintf(out, "; timeout in %s", duration_at(wait, "due_in_ms").text);
     }
     fputc('\n', out);
 }
 
-/* ---- The head of a group --------------------------------------------------------------- */
+/* ---- The header of a group ---- */
 
-/* The consequence, the cause, and on a line of its own the action. */
-static void print_headline(FILE *out, const json_t *group, struct verdict *verdict)
+/* Prints the group's state and its cause, and the advice on a separate line. */
+static void print_group_summary_line(FILE *out, const json_t *group, struct verdict *verdict)
 {
     static const char *const colours[] = {"ok", "paused", "fail", "unknown"};
 
-    verdict_judge(group, verdict);
+    verdict_evaluate_group_status(group, verdict);
     fprintf(
-        out, "%s%s%s %s.%s %s%s\n", print_bold(), print_colour(colours[verdict->level]),
-        text_at(group, "name"), verdict->state, print_plain(), verdict->text,
+        out, "%s%s%s %s.%s %s%s\n", ansi_bold(), ansi_colour_for_status(colours[verdict->level]),
+        text_at(group, "name"), verdict->state, ansi_reset(), verdict->text,
         verdict->level == VERDICT_OK || verdict->busy ? " Nothing to do." : "");
     if (verdict->advice[0] != '\0') {
         fprintf(out, "%s\n", verdict->advice);
     }
 }
 
-static void print_shadow(FILE *out, const json_t *group)
+static void print_shadow_mode(FILE *out, const json_t *group)
 {
     const json_t *would = json_object_get(group, "would");
-    char age[64];
 
     if (!bool_at(group, "shadow")) {
         return;
     }
-    fprintf(out, "  %sSHADOW%s  takes no action", print_colour("paused"), print_plain());
+    fprintf(out, "  %sSHADOW%s  takes no action", ansi_colour_for_status("paused"), ansi_reset());
     if (!json_is_object(would)) {
-        fputs("; nothing yet that it would have done\n", out);
+        fputs("; batond would not have moved the service so far\n", out);
         return;
     }
-    fprintf(
-        out, "; %s ago it %s\n", date_span(int_at(would, "for_ms"), age, sizeof age),
-        text_at(would, "text"));
+    fprintf(out, "; %s ago it %s\n", duration_at(would, "for_ms").text, text_at(would, "text"));
     if (text_at(would, "ended")[0] != '\0') {
-        fprintf(out, "    ended at: %s\n", text_at(would, "ended"));
+        fprintf(out, "    the simulated move ended at: %s\n", text_at(would, "ended"));
     }
 }
 
-/* What the headline had no room for. */
-static void print_stops(FILE *out, const json_t *group, const struct verdict *verdict)
+/* Prints the conditions that restrict failovers, such as shadow mode, a pause or maintenance. */
+static void print_move_restrictions(FILE *out, const json_t *group, const struct verdict *verdict)
 {
     const json_t *blocked = json_object_get(group, "blocked");
-    char age[64];
 
-    print_shadow(out, group);
+    print_shadow_mode(out, group);
     if (bool_at(group, "paused") && verdict->topic != VERDICT_PAUSE) {
         fprintf(
             out, "  %sPAUSED%s  %s\n    to do: baton resume %s, when the work is done\n",
-            print_colour("paused"), print_plain(), text_at(group, "paused_why"),
+            ansi_colour_for_status("paused"), ansi_reset(), text_at(group, "paused_why"),
             text_at(group, "name"));
     }
     if (json_is_object(blocked)) {
         fprintf(
-            out, "  %sBLOCKED%s (%s) for %s\n", print_colour("blocked"), print_plain(),
-            text_at(blocked, "name"), date_span(int_at(blocked, "for_ms"), age, sizeof age));
+            out, "  %sBLOCKED%s (%s) for %s\n", ansi_colour_for_status("blocked"), ansi_reset(),
+            text_at(blocked, "name"), duration_at(blocked, "for_ms").text);
     }
     status_print_maintenance(out, group, verdict->topic != VERDICT_MAINTENANCE);
-    peers_print(out, group);
+    peers_print_status(out, group);
 }
 
-/* ---- What runs, and why nothing moves -------------------------------------------------- */
+/* ---- The current move, and why no move happens ---- */
 
-static void print_steps(FILE *out, const json_t *steps)
+static void print_move_steps(FILE *out, const json_t *steps)
 {
     const json_t *step;
-    char age[64], words[192];
+    char words[192];
     size_t i;
 
     json_array_foreach(steps, i, step)
@@ -373,21 +357,11 @@ static void print_steps(FILE *out, const json_t *steps)
         bool waits = strcmp(status, "pending") == 0;
 
         fprintf(
-            out, "    %s%s%s %s%s%s on %s", print_colour(status),
-            waits ? " " : print_step_sign(status), print_plain(), waits ? print_dim() : "",
-            print_step_words(step, words, sizeof words), waits ? print_plain() : "",
+            out, "    %s%s%s %s%s%s on %s", ansi_colour_for_status(status),
+            waits ? " " : get_step_symbol(status), ansi_reset(), waits ? ansi_dim() : "",
+            format_step_name(step, words, sizeof words), waits ? ansi_reset() : "",
             text_at(step, "node"));
-        if (int_at(step, "attempt") > 1) {
-            fprintf(
-                out, ", attempt %lld of %lld", (long long)int_at(step, "attempt"),
-                (long long)int_at(step, "attempts"));
-        }
-        if (json_object_get(step, "took_ms") != NULL) {
-            fprintf(out, ", %s", date_span(int_at(step, "took_ms"), age, sizeof age));
-        }
-        if (strcmp(status, "failed") == 0 || strcmp(status, "resting") == 0) {
-            fprintf(out, ": %s", text_at(step, "detail"));
-        }
+        print_step_attempt_and_result(out, step, true);
         fputc('\n', out);
     }
 }
@@ -396,12 +370,14 @@ static void print_current_move(FILE *out, const json_t *move)
 {
     const json_t *steps = json_object_get(move, "steps");
     const json_t *step = json_array_get(steps, json_array_size(steps) - 1);
-    char age[64], words[192];
+    char words[192];
 
     if (!json_is_object(move)) {
         return;
     }
-    fprintf(out, "  %snow%s  %s", print_colour("running"), print_plain(), text_at(move, "kind"));
+    fprintf(
+        out, "  %snow%s  %s", ansi_colour_for_status("running"), ansi_reset(),
+        text_at(move, "kind"));
     if (text_at(move, "from")[0] != '\0') {
         fprintf(out, " from %s", text_at(move, "from"));
     }
@@ -410,36 +386,32 @@ static void print_current_move(FILE *out, const json_t *move)
             out, " %s %s", strcmp(text_at(move, "kind"), "evict") == 0 ? "on" : "to",
             text_at(move, "target"));
     }
-    fprintf(out, " for %s", date_span(int_at(move, "for_ms"), age, sizeof age));
-    if (step != NULL && !print_terminal()) {
+    fprintf(out, " for %s", duration_at(move, "for_ms").text);
+    if (step != NULL && !stdout_is_tty()) {
         fprintf(
             out, ", step %lld: %s on %s, %s (attempt %lld of %lld)",
-            (long long)json_array_size(steps), print_step_words(step, words, sizeof words),
+            (long long)json_array_size(steps), format_step_name(step, words, sizeof words),
             text_at(step, "node"), text_at(step, "status"), (long long)int_at(step, "attempt"),
             (long long)int_at(step, "attempts"));
     }
     fprintf(out, "\n    why: %s\n", text_at(move, "why"));
-    if (print_terminal()) {
-        print_steps(out, steps);
+    if (stdout_is_tty()) {
+        print_move_steps(out, steps);
     }
 }
 
-void status_print_reasons(FILE *out, const json_t *group, const char *indent)
+static void print_why_service_does_not_move(FILE *out, const json_t *group, const char *indent)
 {
     const json_t *why;
     size_t i;
 
     json_array_foreach(json_object_get(group, "why"), i, why)
     {
-        char age[64];
-
         fprintf(
-            out, "%s%s %s %s: %s", indent, text_at(why, "node"), print_fancy() ? "→" : "->",
+            out, "%s%s %s %s: %s", indent, text_at(why, "node"), ansi_is_enabled() ? "→" : "->",
             text_at(why, "to"), text_at(why, "reason"));
         if (json_object_get(why, "again_in_ms") != NULL) {
-            fprintf(
-                out, " (checked again in %s)",
-                date_span(int_at(why, "again_in_ms"), age, sizeof age));
+            fprintf(out, " (checked again in %s)", duration_at(why, "again_in_ms").text);
         }
         if (text_at(why, "illegal")[0] != '\0' &&
             !json_is_object(json_object_get(group, "blocked"))) {
@@ -449,12 +421,11 @@ void status_print_reasons(FILE *out, const json_t *group, const char *indent)
     }
 }
 
-/* One line: how many checks passed, and the first that did not. */
-static void print_readiness(FILE *out, const json_t *group, bool names_first)
+/* Prints how many readiness checks passed, and the first check that did not. */
+static void print_failover_readiness(FILE *out, const json_t *group, bool names_first)
 {
     const json_t *readiness = json_object_get(group, "readiness"), *check, *first = NULL;
     int count = 0, asked = 0, ok = 0;
-    char age[64];
     size_t i;
 
     json_array_foreach(json_object_get(readiness, "checks"), i, check)
@@ -471,25 +442,24 @@ static void print_readiness(FILE *out, const json_t *group, bool names_first)
             first = check;
         }
     }
-    if (count == 0 || asked == 0) {
+    if (asked == 0) {
         return;
     }
     fprintf(
         out, "  %s%s%s  %d of %d checks passed",
-        print_colour(first == NULL ? "ok" : text_at(first, "outcome")),
+        ansi_colour_for_status(first == NULL ? "ok" : text_at(first, "outcome")),
         first == NULL                                    ? asked == count ? "ready" : "ready so far"
         : strcmp(text_at(first, "outcome"), "fail") == 0 ? "NOT READY"
-                                                         : "not known to be ready",
-        print_plain(), ok, count);
+                                                         : "failover readiness unknown",
+        ansi_reset(), ok, count);
     if (asked < count) {
-        fprintf(out, ", %d not made yet", count - asked);
+        fprintf(out, ", %d not run yet", count - asked);
     }
     if (first != NULL && names_first) {
         fprintf(
             out, "; %s%s%s: %s, for %s. See baton preflight %s", text_at(first, "node"),
             text_at(first, "node")[0] != '\0' ? ": " : "", text_at(first, "title"),
-            text_at(first, "detail"), date_span(int_at(first, "for_ms"), age, sizeof age),
-            text_at(group, "name"));
+            text_at(first, "detail"), duration_at(first, "for_ms").text, text_at(group, "name"));
     }
     fputc('\n', out);
 }
@@ -499,22 +469,21 @@ static void print_group(FILE *out, const json_t *group)
     const json_t *move = json_object_get(group, "move");
     const json_t *moves = json_object_get(group, "moves");
     struct verdict verdict;
-    char age[64];
 
-    print_headline(out, group, &verdict);
-    print_stops(out, group, &verdict);
+    print_group_summary_line(out, group, &verdict);
+    print_move_restrictions(out, group, &verdict);
     print_nodes(out, group);
     print_resources(out, json_object_get(group, "nodes"));
     print_current_move(out, move);
-    print_wait(out, json_object_get(group, "waiting"));
-    alerts_print(out, group);
-    /* In a hold the headline has the one reason. */
+    print_awaited_step(out, json_object_get(group, "waiting"));
+    status_print_last_alert(out, group);
+    /* If failovers are blocked, the group's summary line has already given the reason. */
     if (!json_is_object(move) && json_array_size(json_object_get(group, "why")) > 0 &&
         !json_is_object(json_object_get(group, "blocked"))) {
-        fprintf(out, "  why it stays\n");
-        status_print_reasons(out, group, "    ");
+        fprintf(out, "  why the service does not move\n");
+        print_why_service_does_not_move(out, group, "    ");
     }
-    print_readiness(
+    print_failover_readiness(
         out, group, verdict.topic != VERDICT_READINESS && verdict.level != VERDICT_CRITICAL);
     status_print_drill(out, group);
     fprintf(out, "  epoch %lld", (long long)int_at(group, "epoch"));
@@ -522,25 +491,25 @@ static void print_group(FILE *out, const json_t *group)
         fprintf(
             out, "; %lld unplanned move%s within a day%s%s", (long long)int_at(moves, "count"),
             int_at(moves, "count") == 1 ? "" : "s",
-            int_at(moves, "kept_ms") > 0 ? ": a node that serves is kept for " : "",
-            int_at(moves, "kept_ms") > 0 ? date_span(int_at(moves, "kept_ms"), age, sizeof age)
-                                         : "");
+            int_at(moves, "damped_ms") > 0 ? ": no automatic move away from a working node for "
+                                           : "",
+            int_at(moves, "damped_ms") > 0 ? duration_at(moves, "damped_ms").text : "");
     }
     fputc('\n', out);
 }
 
-/* Where several controllers share the groups: who else to ask. */
-static void print_controllers(FILE *out, const json_t *pool)
+/* Prints how many groups this controller manages, and which other controllers manage the rest. */
+static void print_controller_pool_summary(FILE *out, const json_t *pool)
 {
-    const json_t *there = json_object_get(pool, "there"), *name;
+    const json_t *running = json_object_get(pool, "running"), *name;
     const char *self = text_at(pool, "self");
-    const char *before = "; the others are with ";
+    const char *before = "; the other groups are managed by ";
     size_t i;
 
     fprintf(
-        out, "%s watches %lld of %lld groups", self, (long long)int_at(pool, "here"),
+        out, "%s manages %lld of %lld groups", self, (long long)int_at(pool, "here"),
         (long long)int_at(pool, "groups"));
-    json_array_foreach(there, i, name)
+    json_array_foreach(running, i, name)
     {
         if (strcmp(json_string_value(name), self) != 0) {
             fprintf(out, "%s%s", before, json_string_value(name));
@@ -550,11 +519,11 @@ static void print_controllers(FILE *out, const json_t *pool)
     if (text_at(pool, "other")[0] != '\0') {
         fprintf(
             out,
-            "; %s has other groups or nodes in its configuration: some may be watched by nobody",
+            "; %s has different groups or nodes in its configuration: some may have no controller",
             text_at(pool, "other"));
     }
     if (text_at(pool, "error")[0] != '\0') {
-        fprintf(out, "; its lease is not renewed: %s", text_at(pool, "error"));
+        fprintf(out, "; it can't renew its etcd lease: %s", text_at(pool, "error"));
     }
     fputc('\n', out);
 }
@@ -574,88 +543,70 @@ void status_print(FILE *out, const json_t *status)
     }
     if (pool != NULL) {
         fputs(json_array_size(groups) > 0 ? "\n" : "", out);
-        print_controllers(out, pool);
+        print_controller_pool_summary(out, pool);
     } else if (json_array_size(groups) == 0) {
-        fputs("batond runs, but watches no group: its configuration has none enabled\n", out);
+        fputs("batond is running, but its configuration has no enabled group\n", out);
     }
+}
+
+static void print_wrapped_status(const struct args *args, const json_t *answer)
+{
+    struct wrap fold;
+
+    (void)args;
+    status_print(wrap_open(&fold), answer);
+    wrap_close(&fold);
 }
 
 int command_status(const struct args *args)
 {
-    json_t *answer;
-    int code;
-
     if (args->watch) {
         return status_watch(args);
     }
-    answer = client_ask(args, client_status(args_group(args)), &code);
-    if (answer == NULL) {
-        return code;
-    }
-    if (args->json) {
-        print_json(answer);
-    } else {
-        struct wrap fold;
-
-        status_print(wrap_open(&fold), answer);
-        wrap_close(&fold);
-    }
-    json_decref(answer);
-    return BATON_DONE;
+    return client_call_and_print(
+        args, client_new_status_request(args_group_name(args)), print_wrapped_status);
 }
 
-int status_headline(const struct args *args)
+int status_fetch_and_print_summary(const struct args *args)
 {
     struct verdict verdict;
     int code;
     json_t *answer =
-        client_ask(args, client_request("GET /v1/groups/{group}", args->word[0]), &code);
+        client_call(args, client_new_request("GET /v1/groups/{group}", args->arg[0]), &code);
 
     if (answer != NULL) {
-        print_headline(stdout, json_object_get(answer, "group"), &verdict);
+        print_group_summary_line(stdout, json_object_get(answer, "group"), &verdict);
     }
     json_decref(answer);
     return code;
 }
 
-static void print_why(FILE *out, const json_t *group)
+static void print_why_command_output(const struct args *args, const json_t *answer)
 {
+    const json_t *group = json_object_get(answer, "group");
     struct verdict verdict;
+    struct wrap fold;
+    FILE *out = wrap_open(&fold);
 
-    print_headline(out, group, &verdict);
-    print_stops(out, group, &verdict);
+    (void)args;
+    print_group_summary_line(out, group, &verdict);
+    print_move_restrictions(out, group, &verdict);
     print_current_move(out, json_object_get(group, "move"));
-    print_wait(out, json_object_get(group, "waiting"));
-    alerts_print(out, group);
+    print_awaited_step(out, json_object_get(group, "waiting"));
+    status_print_last_alert(out, group);
     if (json_is_object(json_object_get(group, "decision"))) {
         fprintf(out, "  now  %s\n", text_at(json_object_get(group, "decision"), "why"));
     }
     if (json_array_size(json_object_get(group, "why")) == 0) {
-        fprintf(out, "  the policy has not been asked yet; ask again in a moment\n");
+        fprintf(out, "  the policy has not been evaluated yet; try again in a moment\n");
     }
-    status_print_reasons(out, group, "  ");
+    print_why_service_does_not_move(out, group, "  ");
     status_print_drill(out, group);
+    wrap_close(&fold);
 }
 
 int command_why(const struct args *args)
 {
-    json_t *answer;
-    const json_t *group;
-    int code;
-
-    answer = client_ask(args, client_request("GET /v1/groups/{group}", args->word[0]), &code);
-    if (answer == NULL) {
-        return code;
-    }
-    group = json_object_get(answer, "group");
-    if (args->json) {
-        print_json(answer);
-    } else {
-        struct wrap fold;
-
-        print_why(wrap_open(&fold), group);
-        wrap_close(&fold);
-    }
-    json_decref(answer);
-    return BATON_DONE;
+    return client_call_and_print(
+        args, client_new_request("GET /v1/groups/{group}", args->arg[0]), print_why_command_output);
 }

@@ -1,14 +1,14 @@
-/* baton token: who may use the web page and the API. */
+/* baton token: adds, lists and removes access tokens for the web page and the API. */
 #include "baton/cli/baton.h"
 
 #include <libsmartcols.h>
 #include <string.h>
 #include <unistd.h>
 
-static enum baton_err read_expires(const char *text, int64_t *wall_ms, struct baton_error *error)
+static enum baton_err parse_expiry(const char *text, int64_t *wall_ms, struct baton_error *error)
 {
     int64_t now_ms = datetime_now();
-    enum baton_err err = datetime_ahead(text, now_ms, wall_ms, error);
+    enum baton_err err = datetime_parse_future(text, now_ms, wall_ms, error);
 
     return err != BATON_OK || *wall_ms > now_ms
                ? err
@@ -17,71 +17,59 @@ static enum baton_err read_expires(const char *text, int64_t *wall_ms, struct ba
                      text);
 }
 
-static json_t *token_request(const char *route, const struct args *args)
+static json_t *build_api_token_request(const char *route, const struct args *args)
 {
-    json_t *request = client_request(route, NULL);
+    json_t *request = client_new_request(route, NULL);
 
-    json_object_set_new(request, "name", text_json(args->word[0]));
+    json_object_set_new(request, "name", text_to_json_string(args->arg[0]));
     return request;
 }
 
-int command_token_add(const struct args *args)
+static void print_new_token(const struct args *args, const json_t *answer)
 {
-    json_t *request = token_request("POST /v1/tokens", args), *answer;
+    printf("%s\n", text_at(answer, "token"));
+    if (isatty(STDERR_FILENO)) {
+        fprintf(
+            stderr, "Store this token: it is not shown again. It gives %s %s access.\n",
+            args->arg[0], strcmp(args->role, "operator") == 0 ? "operator" : "read-only");
+    }
+}
+
+int command_api_token_add(const struct args *args)
+{
     struct baton_error error;
-    int64_t expires_ms;
-    int code;
+    int64_t expires_ms = 0;
+    json_t *request;
 
     if (args->role == NULL) {
-        json_decref(request);
         return print_error(
             args, BATON_USAGE, "usage",
-            "which role? --role observer can read, --role operator can also act");
+            "--role is required: observer can only read, operator can also run commands");
     }
-    json_object_set_new(request, "role", text_json(args->role));
+    if (args->expires != NULL && parse_expiry(args->expires, &expires_ms, &error) != BATON_OK) {
+        return print_error(args, BATON_USAGE, "usage", "--expires %s", error.text);
+    }
+    request = build_api_token_request("POST /v1/tokens", args);
+    json_object_set_new(request, "role", text_to_json_string(args->role));
     if (args->expires != NULL) {
-        if (read_expires(args->expires, &expires_ms, &error) != BATON_OK) {
-            json_decref(request);
-            return print_error(args, BATON_USAGE, "usage", "--expires %s", error.text);
-        }
         json_object_set_new(request, "expires_ms", json_integer((json_int_t)expires_ms));
     }
-    answer = client_ask(args, request, &code);
-    if (answer == NULL) {
-        return code;
-    }
-    if (args->json) {
-        print_json(answer);
-    } else {
-        printf("%s\n", text_at(answer, "token"));
-        if (isatty(STDERR_FILENO)) {
-            fprintf(
-                stderr, "Keep it: it is not shown again. %s may %s with it.\n", args->word[0],
-                strcmp(args->role, "operator") == 0 ? "act" : "look");
-        }
-    }
-    json_decref(answer);
-    return BATON_DONE;
+    return client_call_and_print(args, request, print_new_token);
 }
 
-int command_token_remove(const struct args *args)
+static void print_token_revoked(const struct args *args, const json_t *answer)
 {
-    int code;
-    json_t *answer = client_ask(args, token_request("POST /v1/tokens/remove", args), &code);
-
-    if (answer == NULL) {
-        return code;
-    }
-    if (args->json) {
-        print_json(answer);
-    } else {
-        printf("%s: the token is revoked\n", args->word[0]);
-    }
-    json_decref(answer);
-    return BATON_DONE;
+    (void)answer;
+    printf("%s: the token is revoked\n", args->arg[0]);
 }
 
-static void print_api(const json_t *api)
+int command_api_token_remove(const struct args *args)
+{
+    return client_call_and_print(
+        args, build_api_token_request("POST /v1/tokens/remove", args), print_token_revoked);
+}
+
+static void print_api_address(const json_t *api)
 {
     const char *address = text_at(api, "address"), *file = text_at(api, "certificate");
     const char *sum = text_at(api, "fingerprint");
@@ -94,7 +82,8 @@ static void print_api(const json_t *api)
                                                  : "<api enabled=\"no\"> in the configuration");
         return;
     }
-    if (strspn(address, "0.:") == strlen(address)) { /* 0.0.0.0 or ::, which nobody can go to */
+    /* a URL needs a host, not 0.0.0.0 or :: */
+    if (strspn(address, "0.:") == strlen(address)) {
         gethostname(host, sizeof host - 1);
         address = host;
     }
@@ -104,10 +93,10 @@ static void print_api(const json_t *api)
     printf("Certificate: %s%s%s\n", file, sum[0] != '\0' ? "\n  SHA-256 " : "", sum);
 }
 
-static void print_tokens(const json_t *tokens)
+static void print_api_tokens(const json_t *tokens)
 {
-    static const char *const columns[] = {"NAME", "ROLE", "MADE", "EXPIRES"};
-    static const char *const keys[] = {"name", "role", "made", "expires"};
+    static const char *const columns[] = {"NAME", "ROLE", "CREATED", "EXPIRES"};
+    static const char *const keys[] = {"name", "role", "created", "expires"};
     struct libscols_table *table = scols_new_table();
     size_t i, j;
     json_t *token;
@@ -132,27 +121,22 @@ static void print_tokens(const json_t *tokens)
     scols_unref_table(table);
 }
 
-int command_token_list(const struct args *args)
+static void print_token_list(const struct args *args, const json_t *answer)
 {
-    int code;
-    json_t *answer = client_ask(args, client_request("GET /v1/tokens", NULL), &code);
-    const json_t *tokens;
+    const json_t *tokens = json_object_get(answer, "tokens");
 
-    if (answer == NULL) {
-        return code;
-    }
-    tokens = json_object_get(answer, "tokens");
-    if (args->json) {
-        print_json(answer);
+    (void)args;
+    print_api_address(json_object_get(answer, "api"));
+    if (json_array_size(tokens) > 0) {
+        printf("\n");
+        print_api_tokens(tokens);
     } else {
-        print_api(json_object_get(answer, "api"));
-        if (json_array_size(tokens) > 0) {
-            printf("\n");
-            print_tokens(tokens);
-        } else {
-            printf("Nobody has a token: baton token add NAME --role operator\n");
-        }
+        printf("There are no tokens. To create one: baton token add NAME --role operator\n");
     }
-    json_decref(answer);
-    return BATON_DONE;
+}
+
+int command_api_token_list(const struct args *args)
+{
+    return client_call_and_print(
+        args, client_new_request("GET /v1/tokens", NULL), print_token_list);
 }

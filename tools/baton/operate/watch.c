@@ -1,4 +1,4 @@
-/* baton status --watch: drawn anew on a terminal, one line for each event in a pipe. */
+/* baton status --watch: redraws the status on a terminal, or prints events to a pipe. */
 #include "baton/cli/baton.h"
 #include "screen.h"
 
@@ -6,56 +6,47 @@
 #include <string.h>
 #include <time.h>
 
-#define REDRAW_MS   1000 /* ages grow even where nothing happens */
-#define PATIENCE_MS 3000 /* then it is said that batond does not answer */
-#define ROWS        80   /* of the history that are asked for; most are steps */
+#define REDRAW_MS  1000 /* the displayed ages change even without events */
+#define TIMEOUT_MS 3000 /* batond is reported as unresponsive after this time */
+#define ROWS       80   /* history rows to fetch; more than fit, since most are filtered out */
 
-/* What the screen shows. batond may end and come back meanwhile. */
+/* The state of the watch screen. batond may exit and restart while the screen is shown. */
 struct watch {
     const struct args *args;
-    struct client *events; /* NULL: not connected */
-    struct client *client; /* for questions; there as long as `events` is */
-    json_t *status, *rows; /* its last answers */
-    char refused[256];     /* what it said in the place of one */
-    int64_t answered_ms, asked_ms;
-    bool waits;     /* for an answer */
-    bool news, old; /* something happened; the rows are of before */
-    bool ended;     /* nobody listened on the socket at the last attempt to connect */
+    struct client *events; /* connection for the event stream; NULL if disconnected */
+    struct client *client; /* connection for requests; closed together with `events` */
+    json_t *status, *rows; /* the latest status and history responses */
+    char error[256];       /* error text of the latest response, or "" */
+    int64_t answered_ms, requested_ms;
+    bool pending;             /* a request to batond awaits its response */
+    bool changed, rows_stale; /* an event arrived; the history must be fetched again */
+    bool ended;               /* the last attempt to connect found no listener */
     bool help;
-    int top; /* the first line that is shown */
+    int top; /* index of the first visible line */
 };
 
-static int64_t steady_ms(void)
+static void send_event_stream_request(const struct args *args, struct client *client)
 {
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    client_send(client, client_new_request("GET /v1/events", args_group_name(args)));
 }
 
-static void ask_for_events(const struct args *args, struct client *client)
+/* Requests batond's event stream and waits until it is accepted. Returns the exit code. */
+static int subscribe_to_events(const struct args *args, struct client *client)
 {
-    client_send(client, client_request("GET /v1/events", args_group(args)));
-}
-
-static bool begin_watch(const struct args *args, struct client *client, int *code)
-{
+    int code = BATON_DONE;
     json_t *answer;
-    bool gone, good;
+    bool gone;
 
-    ask_for_events(args, client);
-    answer = client_next(client, 10000, &gone);
-    good = bool_at(answer, "ok");
+    send_event_stream_request(args, client);
+    answer = client_receive(client, 10000, &gone);
     if (answer == NULL) {
-        *code = client_silent(args, client, gone);
-    } else if (!good) {
-        *code = client_refused(args, answer);
+        code = client_report_no_response(args, client, gone);
+    } else if (!bool_at(answer, "ok")) {
+        code = client_report_error(args, answer);
     }
     json_decref(answer);
-    return good;
+    return code;
 }
-
-/* ---- In a pipe -------------------------------------------------------------------------- */
 
 static void print_event(const struct args *args, const json_t *line)
 {
@@ -72,16 +63,16 @@ static void print_event(const struct args *args, const json_t *line)
     fflush(stdout);
 }
 
-static int stream(const struct args *args, struct client *client)
+static int print_events_until_closed(const struct args *args, struct client *client)
 {
     while (ferror(stdout) == 0) {
         bool gone;
-        json_t *line = client_next(client, CLIENT_FOR_EVER, &gone);
+        json_t *line = client_receive(client, CLIENT_NO_TIMEOUT, &gone);
 
-        if (line == NULL && gone) {
-            return client_disconnected(args, client, "; the service has not");
+        if (gone) {
+            return client_report_closed(args, client, "; the service keeps running");
         }
-        if (json_object_get(line, "event") != NULL) { /* not how a group stands */
+        if (json_object_get(line, "event") != NULL) {
             print_event(args, line);
         }
         json_decref(line);
@@ -89,181 +80,178 @@ static int stream(const struct args *args, struct client *client)
     return BATON_DONE;
 }
 
-/* ---- On a terminal: what is asked ------------------------------------------------------------ */
-
-static void ask_for_status(struct watch *watch)
+static void request_status(struct watch *watch)
 {
-    client_send(watch->client, client_request("GET /v1/groups", args_group(watch->args)));
+    client_send(watch->client, client_new_request("GET /v1/groups", args_group_name(watch->args)));
 }
 
-/* The history, if it was asked for, comes before the status. */
-static void watch_take(struct watch *watch, json_t *answer)
+/* Stores batond's response for display. After the history has arrived, requests the status. */
+static void store_history_or_status_response(struct watch *watch, json_t *answer)
 {
-    watch->waits = json_object_get(answer, "rows") != NULL;
+    watch->pending = json_object_get(answer, "rows") != NULL;
     snprintf(
-        watch->refused, sizeof watch->refused, "%s",
-        text_at(json_object_get(answer, "error"), "text"));
-    if (watch->waits) {
+        watch->error, sizeof watch->error, "%s", text_at(json_object_get(answer, "error"), "text"));
+    if (watch->pending) {
         json_decref(watch->rows);
         watch->rows = answer;
-        ask_for_status(watch);
+        request_status(watch);
     } else if (bool_at(answer, "ok")) {
         json_decref(watch->status);
         watch->status = answer;
-        watch->answered_ms = steady_ms();
+        watch->answered_ms = client_now_ms();
     } else {
         json_decref(answer);
     }
 }
 
-static void lose(struct watch *watch)
+static void watch_disconnect(struct watch *watch)
 {
     client_close(watch->events);
     client_close(watch->client);
     watch->events = watch->client = NULL;
-    watch->waits = false;
-    watch->news = true; /* connect again at once: batond may only have closed the connection */
+    watch->pending = false;
+    watch->changed = true; /* reconnect at once: batond may only have closed the connection */
 }
 
-/* False if batond is not there. */
+/* Connects to batond unless already connected. Returns false if batond is not running. */
 static bool watch_connect(struct watch *watch)
 {
-    if (watch->client != NULL || !client_listens(watch->args->socket)) {
+    if (watch->client != NULL || !client_can_connect(watch->args->socket)) {
         return watch->client != NULL;
     }
     if (watch->events == NULL && (watch->events = client_open(watch->args)) != NULL) {
-        ask_for_events(watch->args, watch->events);
+        send_event_stream_request(watch->args, watch->events);
     }
     watch->client = watch->events != NULL ? client_open(watch->args) : NULL;
-    watch->old = true;
+    watch->rows_stale = true;
     return watch->client != NULL;
 }
 
-static void watch_ask(struct watch *watch, int64_t now_ms)
+static void request_update_if_due(struct watch *watch, int64_t now_ms)
 {
-    bool due = now_ms - watch->asked_ms >= (watch->news ? REDRAW_MS / 10 : REDRAW_MS);
+    bool due = now_ms - watch->requested_ms >= (watch->changed ? REDRAW_MS / 10 : REDRAW_MS);
 
-    if (!due || watch->waits) {
+    if (!due || watch->pending) {
         return;
     }
-    watch->asked_ms = now_ms;
+    watch->requested_ms = now_ms;
     watch->ended = !watch_connect(watch);
     if (watch->ended) {
-        lose(watch);
-        watch->news = false;
+        watch_disconnect(watch);
+        watch->changed = false;
         return;
     }
-    if (watch->old) {
-        json_t *request = client_request("GET /v1/history", args_group(watch->args));
+    if (watch->rows_stale) {
+        json_t *request = client_new_request("GET /v1/history", args_group_name(watch->args));
 
         json_object_set_new(request, "limit", json_integer(ROWS));
         client_send(watch->client, request);
     } else {
-        ask_for_status(watch);
+        request_status(watch);
     }
-    watch->waits = true;
-    watch->news = watch->old = false;
+    watch->pending = true;
+    watch->changed = watch->rows_stale = false;
 }
 
-/* All that has come. True if there was something. */
-static bool listen_to(struct watch *watch)
+/* Processes pending responses and events. Returns true if any arrived or batond disconnected. */
+static bool read_responses_and_events(struct watch *watch)
 {
-    bool gone = false, heard = false;
+    bool gone = false, received = false;
     json_t *line;
 
-    while (watch->waits && (line = client_next(watch->client, 0, &gone)) != NULL) {
-        watch_take(watch, line);
-        heard = true;
+    while (watch->pending && (line = client_receive(watch->client, 0, &gone)) != NULL) {
+        store_history_or_status_response(watch, line);
+        received = true;
     }
     while (!gone && watch->events != NULL &&
-           (line = client_next(watch->events, 0, &gone)) != NULL) {
-        heard = watch->news = watch->old = true;
+           (line = client_receive(watch->events, 0, &gone)) != NULL) {
+        received = watch->changed = watch->rows_stale = true;
         json_decref(line);
     }
     if (gone) {
-        lose(watch);
+        watch_disconnect(watch);
     }
-    return heard || gone;
+    return received || gone;
 }
 
-/* ---- On a terminal: what is shown ------------------------------------------------------------ */
-
-static const char *without_batond(const json_t *status)
+static const char *get_batond_down_consequence_text(const json_t *status)
 {
     const json_t *group = json_array_get(json_object_get(status, "groups"), 0);
 
     return json_is_object(json_object_get(group, "peers"))
-               ? "If this server serves, its guardian stops the service within seconds, and "
+               ? "If this server is active, its guardian stops the service within seconds, and "
                  "another server takes over."
-               : "The service stays where it is, and nobody moves it.";
+               : "The service stays where it is, and can't fail over.";
 }
 
-static void print_silence(FILE *out, const struct watch *watch, int64_t now_ms)
+static void print_connection_warning(FILE *out, const struct watch *watch, int64_t now_ms)
 {
     int64_t silent_ms = now_ms - watch->answered_ms;
     char age[64];
 
-    if (watch->refused[0] != '\0') {
-        fprintf(out, "%s%s%s\n\n", print_colour("fail"), watch->refused, print_plain());
-    } else if (watch->ended || silent_ms > PATIENCE_MS) {
+    if (watch->error[0] != '\0') {
+        fprintf(out, "%s%s%s\n\n", ansi_colour_for_status("fail"), watch->error, ansi_reset());
+    } else if (watch->ended || silent_ms > TIMEOUT_MS) {
         fprintf(
             out, "%sbatond %s%s. This status is from %s ago. %s See: systemctl status batond\n\n",
-            print_colour("fail"), watch->ended ? "has ended" : "does not answer", print_plain(),
-            date_span(silent_ms / 1000 * 1000, age, sizeof age), without_batond(watch->status));
+            ansi_colour_for_status("fail"), watch->ended ? "has ended" : "does not answer",
+            ansi_reset(), date_format_duration(silent_ms / 1000 * 1000, age, sizeof age),
+            get_batond_down_consequence_text(watch->status));
     }
 }
 
-/* Steps are in the plan above, as long as it runs, and grants in what follows them. */
-static bool is_shown(const json_t *row)
+/* Returns false for history rows that would be redundant on screen: move steps, ownership
+ * grants. */
+static bool is_history_row_shown(const json_t *row)
 {
     const char *kind = text_at(row, "kind");
 
     return strncmp(kind, "step", 4) != 0 && strcmp(kind, "grant") != 0;
 }
 
-static void print_rows(FILE *out, const json_t *rows, int room, int columns)
+static void print_recent_history(FILE *out, const json_t *rows, int room, int columns)
 {
     size_t i = json_array_size(rows), first = i;
     char text[1024];
     int n = 0;
 
     while (first > 0 && n < room) {
-        n += is_shown(json_array_get(rows, --first));
+        n += is_history_row_shown(json_array_get(rows, --first));
     }
     for (; first < i; first++) {
         const json_t *row = json_array_get(rows, first);
 
-        if (is_shown(row)) {
+        if (is_history_row_shown(row)) {
             fputs("  ", out);
-            wrap_cut(out, history_line(row, text, sizeof text), columns - 2);
+            wrap_print_truncated(out, history_format_line(row, text, sizeof text), columns - 2);
             fputc('\n', out);
         }
     }
 }
 
-static void print_keys(FILE *out, const struct args *args)
+static void print_key_help(FILE *out, const struct args *args)
 {
-    const char *group = args->n_words > 0 ? args->word[0] : "GROUP";
+    const char *group = args->n_args > 0 ? args->arg[0] : "GROUP";
 
     fprintf(
         out,
         "%sKeys%s\n"
-        "  q, Esc, Ctrl-C        leave; this changes nothing\n"
+        "  q, Esc, Ctrl-C        quit; this changes nothing\n"
         "  up, down, space, b    scroll\n"
         "  ?                     show or hide this help\n\n",
-        print_bold(), print_plain());
+        ansi_bold(), ansi_reset());
     fprintf(
         out,
         "%sIn another terminal%s\n"
         "  what blocks a move    baton why %s\n"
         "  what happened         baton history %s --since 2h\n"
-        "  move it, and back     baton failover %s --wait; baton failback %s --wait\n"
+        "  move away and back    baton failover %s --wait; baton failback %s --wait\n"
         "  work on a server      baton pause %s; then: baton resume %s\n"
-        "  what to do when …     man baton-failures\n",
-        print_bold(), print_plain(), group, group, group, group, group, group);
+        "  handling failures     man baton-failures\n",
+        ansi_bold(), ansi_reset(), group, group, group, group, group, group);
 }
 
-static void watch_draw(struct watch *watch)
+static void watch_draw_status_screen(struct watch *watch)
 {
     int rows, columns, lines = 0;
     char *text = NULL, *folded = NULL, foot[96] = "";
@@ -272,11 +260,11 @@ static void watch_draw(struct watch *watch)
     struct tm local;
     FILE *out = open_memstream(&text, &size), *fits;
 
-    print_size(&rows, &columns);
+    get_terminal_size(&rows, &columns);
     if (watch->help) {
-        print_keys(out, watch->args);
+        print_key_help(out, watch->args);
     } else {
-        print_silence(out, watch, steady_ms());
+        print_connection_warning(out, watch, client_now_ms());
         status_print(out, watch->status);
     }
     fclose(out);
@@ -287,23 +275,23 @@ static void watch_draw(struct watch *watch)
         lines += folded[i] == '\n';
     }
     if (!watch->help && rows - lines >= 5) {
-        fprintf(fits, "\n%sLately%s\n", print_bold(), print_plain());
-        print_rows(fits, json_object_get(watch->rows, "rows"), rows - lines - 3, columns);
+        fprintf(fits, "\n%sRecent events%s\n", ansi_bold(), ansi_reset());
+        print_recent_history(fits, json_object_get(watch->rows, "rows"), rows - lines - 3, columns);
     }
     fclose(fits);
     if (localtime_r(&now, &local) != NULL) {
-        strftime(foot, sizeof foot, "%H:%M:%S  q leaves  ? helps", &local);
+        strftime(foot, sizeof foot, "%H:%M:%S  q: quit  ?: help", &local);
     }
     watch->top = screen_draw(folded, watch->top, foot);
     free(text);
     free(folded);
 }
 
-static bool obey(struct watch *watch, enum screen_key key)
+static bool handle_key(struct watch *watch, enum screen_key key)
 {
     int rows, columns;
 
-    print_size(&rows, &columns);
+    get_terminal_size(&rows, &columns);
     switch (key) {
     case SCREEN_LEAVE:
         return false;
@@ -332,46 +320,43 @@ static bool obey(struct watch *watch, enum screen_key key)
     return true;
 }
 
-static void run_screen(struct watch *watch)
+static void run_status_screen_loop(struct watch *watch)
 {
     enum screen_key key = SCREEN_NONE;
 
-    screen_begin();
-    while (obey(watch, key)) {
-        watch_ask(watch, steady_ms());
+    screen_enter_fullscreen();
+    while (handle_key(watch, key)) {
+        request_update_if_due(watch, client_now_ms());
         if (watch->status != NULL || watch->client == NULL) {
-            watch_draw(watch);
+            watch_draw_status_screen(watch);
         }
         do {
-            key = screen_wait(
-                watch->client != NULL ? client_fd(watch->waits ? watch->client : watch->events)
+            key = screen_wait_for_key_or_fd(
+                watch->client != NULL ? client_fd(watch->pending ? watch->client : watch->events)
                                       : -1,
-                watch->news ? REDRAW_MS / 10 : REDRAW_MS);
-        } while (key == SCREEN_NONE && listen_to(watch) && watch->waits);
+                watch->changed ? REDRAW_MS / 10 : REDRAW_MS);
+        } while (key == SCREEN_NONE && read_responses_and_events(watch) && watch->pending);
     }
-    screen_end();
+    screen_leave_fullscreen();
     json_decref(watch->status);
     json_decref(watch->rows);
 }
 
 int status_watch(const struct args *args)
 {
-    struct watch watch = {.args = args, .events = client_open(args), .old = true};
-    int code = BATON_DONE;
+    struct watch watch = {.args = args, .events = client_open(args), .rows_stale = true};
+    int code;
 
     if (watch.events == NULL) {
         return BATON_UNREACHABLE;
     }
-    if (!begin_watch(args, watch.events, &code)) {
-        client_close(watch.events);
-        return code;
+    code = subscribe_to_events(args, watch.events);
+    if (code == BATON_DONE && stdout_is_tty() && !args->json) {
+        watch.answered_ms = client_now_ms();
+        run_status_screen_loop(&watch);
+    } else if (code == BATON_DONE) {
+        code = print_events_until_closed(args, watch.events);
     }
-    if (print_terminal() && !args->json) {
-        watch.answered_ms = steady_ms();
-        run_screen(&watch);
-    } else {
-        code = stream(args, watch.events);
-    }
-    lose(&watch);
+    watch_disconnect(&watch);
     return code;
 }

@@ -1,5 +1,5 @@
-/* baton explore: look for faults that a policy does not survive. */
-#include "policy_site.h"
+/* baton explore: searches for fault sequences that a policy does not survive. */
+#include "baton/cli/baton.h"
 
 #include "check/last_exploration.h"
 #include "check/loader.h"
@@ -9,7 +9,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -21,9 +20,7 @@ static void on_signal(int number)
     stop = 1;
 }
 
-/* ---- While it goes on --------------------------------------------------------------------- */
-
-static void show_progress(void *arg, const struct explore_progress *progress)
+static void print_explore_progress(void *arg, const struct explore_progress *progress)
 {
     char left[64] = "", level[64];
 
@@ -33,14 +30,14 @@ static void show_progress(void *arg, const struct explore_progress *progress)
             level, sizeof level, "%d fault%s at once", progress->level,
             progress->level == 1 ? "" : "s");
     } else {
-        snprintf(level, sizeof level, "%s", progress->random ? "at random" : "without a fault");
+        snprintf(level, sizeof level, "%s", progress->random ? "random faults" : "no faults");
     }
     if (progress->left_s > 0) {
         char age[48];
 
         snprintf(
             left, sizeof left, ", %s left",
-            date_span((int64_t)(progress->left_s * 1000), age, sizeof age));
+            date_format_duration((int64_t)(progress->left_s * 1000), age, sizeof age));
     }
     fprintf(
         stderr, "\r\033[K%s: %lld of %lld, %lld runs (%.0f a second), %lld states%s", level,
@@ -49,10 +46,8 @@ static void show_progress(void *arg, const struct explore_progress *progress)
     fflush(stderr);
 }
 
-/* ---- What came of it ----------------------------------------------------------------------- */
-
-/* Where the file could not be written, `out` is NULL and the scenario stands here: it may have
- * taken days to find. */
+/* Prints the policy failure that the fault search found. If the scenario file could not be written,
+ * `out` is NULL and the scenario is printed too, because finding it may have taken days. */
 static void print_failure(
     const struct args *args, const struct explore_result *result, const char *out)
 {
@@ -61,7 +56,7 @@ static void print_failure(
     printf("%s\n", failure->summary);
     if (failure->cut) {
         printf(
-            "%s: a shorter scenario may show it as well\n",
+            "%s: a shorter scenario may reproduce the failure as well\n",
             result->interrupted ? "interrupted" : "out of time");
     }
     if (out == NULL) {
@@ -70,35 +65,37 @@ static void print_failure(
     }
     printf(
         "%s %s (%s): baton simulate %s %s%s%s\n", out,
-        failure->replays   ? "shows it"
-        : failure->untried ? "should show it, but there was no time to try"
-                           : "should show it, but did not",
-        explore_failure_name(failure->kind), args->word[0], out,
+        failure->replays   ? "reproduces the failure"
+        : failure->untried ? "should reproduce the failure, but there was no time to verify that"
+                           : "should reproduce the failure, but did not in a test run",
+        explore_failure_name(failure->kind), args->arg[0], out,
         args->group != NULL ? " --group " : "", args->group != NULL ? args->group : "");
 }
 
-static void print_nothing_found(const struct args *args, const struct explore_result *result)
+static void print_no_failure_found(const struct args *args, const struct explore_result *result)
 {
-    if (result->endless[0] != '\0') {
-        printf("The policy never settles: %s.\n", result->endless);
+    if (result->livelock[0] != '\0') {
+        printf("The policy never settles: %s.\n", result->livelock);
     }
     if (result->interrupted || !result->complete) {
         printf(
-            "%s before all faults were played.\nNothing was found so far.\n",
+            "%s before all faults were simulated.\nNothing was found so far.\n",
             result->interrupted ? "The search was interrupted" : "The time ran out");
         return;
     }
-    printf("Baton played every single fault");
+    printf("Baton simulated every single fault");
     if (args->faults > 1) {
-        printf(", and up to %lld at once", (long long)args->faults);
+        printf(", and up to %lld faults at once", (long long)args->faults);
     }
     printf(
-        "%s.\nNothing was found: the policy never let two nodes serve, and the service always came "
+        "%s.\n"
+        "Nothing was found: the policy never caused a split brain, and the service always came "
         "back%s.\n",
-        args->seeds > 0 ? ", then random ones" : "",
+        args->seeds > 0 ? ", then random fault sequences" : "",
         result->waits > 0 ? " or waited for an operator" : "");
     if (result->omits_unkillable) {
-        puts("Not played: a process that survives a kill. Without a watchdog it outlives a lost "
+        puts("Not simulated: a process that survives a kill. Without a watchdog it runs on after "
+             "the node loses its "
              "lease; see baton-peers(7).");
     }
 }
@@ -109,16 +106,17 @@ static void print_statistics(const struct explore_result *result)
     char age[64];
 
     printf(
-        "\n%lld runs, %lld of them pruned; %lld states, %lld decisions; %lld wait for an "
-        "operator\n",
+        "\n"
+        "%lld runs, %lld of them pruned; %lld states, %lld decisions; %lld runs ended waiting for "
+        "an operator\n",
         (long long)done->runs, (long long)done->pruned, (long long)done->states,
         (long long)result->points, (long long)result->waits);
     printf(
-        "to serve again within %s of the last repair\n",
-        date_span(result->bound_ms, age, sizeof age));
+        "time limit for serving again: %s after the last fault has ended\n",
+        date_format_duration(result->bound_ms, age, sizeof age));
 }
 
-static void print_result(
+static void print_explore_result(
     const struct args *args, const struct explore_result *result, const char *out)
 {
     const struct explore_progress *done = &result->done;
@@ -131,8 +129,8 @@ static void print_result(
             "states", (json_int_t)done->states, "pruned", (json_int_t)done->pruned, "decisions",
             (json_int_t)result->points, "waits", (json_int_t)result->waits, "bound_ms",
             (json_int_t)result->bound_ms);
-        if (result->endless[0] != '\0') {
-            json_object_set_new(object, "endless", json_string(result->endless));
+        if (result->livelock[0] != '\0') {
+            json_object_set_new(object, "livelock", json_string(result->livelock));
         }
         if (result->failed) {
             json_object_set_new(
@@ -141,38 +139,36 @@ static void print_result(
                     "{s:s,s:s,s:i,s:I,s:s?,s:o,s:s,s:s}", "kind",
                     explore_failure_name(result->failure.kind), "text", result->failure.text,
                     "faults", result->failure.faults, "seed", (json_int_t)result->failure.seed,
-                    "scenario", out, "replays",
+                    "file", out, "replays",
                     result->failure.untried ? json_null() : json_boolean(result->failure.replays),
                     "scenario", result->failure.scenario, "summary", result->failure.summary));
         }
-        print_json(object);
-        json_decref(object);
+        print_json_and_free(object);
         return;
     }
     if (result->failed) {
         print_failure(args, result, out);
     } else {
-        print_nothing_found(args, result);
+        print_no_failure_found(args, result);
     }
     if (args->verbose) {
         print_statistics(result);
     }
 }
 
-/* Not on standard output, which is the same for the same seed. */
-static void print_speed(const struct explore_result *result)
+/* Prints the simulation speed to stderr, so that stdout stays the same for the same seed. */
+static void print_simulation_speed(const struct explore_result *result)
 {
     char age[64];
 
     fprintf(
-        stderr, "took %s, %.0f runs a second\n", date_span(result->took_ms, age, sizeof age),
+        stderr, "took %s, %.0f runs a second\n",
+        date_format_duration(result->took_ms, age, sizeof age),
         (double)result->done.runs * 1000 / (double)(result->took_ms > 0 ? result->took_ms : 1));
 }
 
-/* ---- What is remembered, for `baton preflight` ----------------------------------------------- */
-
-/* Where the state directory is there and may be written. */
-static void explore_remember(
+/* Saves the result of the fault search, if the state directory exists and is writable. */
+static void save_fault_search_result(
     const struct args *args, struct simulation *stage, const struct explore_result *result)
 {
     const char *state = stage->config->state_directory;
@@ -190,9 +186,10 @@ static void explore_remember(
     if (result->interrupted || args->lua != NULL || access(state, W_OK) != 0) {
         return;
     }
-    simulation_setup(stage, &run);
-    if (run.load(run.load_arg, loader_world(), NULL, &stage->site, &policy, &error) == BATON_OK) {
-        explored.digest = policy_trial_digest(policy, &stage->site);
+    simulation_fill_run_setup(stage, &run);
+    if (run.load(run.load_arg, loader_stub_io_interface(), NULL, &stage->site, &policy, &error) ==
+        BATON_OK) {
+        explored.digest = hash_policy_and_config(policy, &stage->site);
         if (result->failed) {
             snprintf(
                 explored.text, sizeof explored.text, "%s: %.200s",
@@ -206,7 +203,8 @@ static void explore_remember(
     }
 }
 
-static int explore_finish(const struct args *args, const struct explore_result *result)
+static int save_scenario_and_print_result(
+    const struct args *args, const struct explore_result *result)
 {
     const char *out = args->out != NULL ? args->out : "failure.lua";
 
@@ -218,10 +216,10 @@ static int explore_finish(const struct args *args, const struct explore_result *
         fprintf(stderr, "baton: %s: can't be written: %s\n", out, strerror(errno));
         out = NULL;
     }
-    print_result(args, result, out);
+    print_explore_result(args, result, out);
     if (args->verbose) {
         fflush(stdout);
-        print_speed(result);
+        print_simulation_speed(result);
     }
     if (result->interrupted) {
         return BATON_INTERRUPTED;
@@ -246,23 +244,24 @@ int command_explore(const struct args *args)
     struct simulation *stage = NULL;
     int code;
 
-    if (simulation_open(args->word[0], args->group, args->lua, &stage, &error) != BATON_OK) {
+    if (simulation_load_from_config(args->arg[0], args->group, args->lua, &stage, &error) !=
+        BATON_OK) {
         return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    policy_site_warn(stage);
-    simulation_setup(stage, &setup.run);
+    simulate_warn_of_config_problems(stage);
+    simulation_fill_run_setup(stage, &setup.run);
     if (isatty(STDERR_FILENO)) {
-        setup.progress = show_progress;
+        setup.progress = print_explore_progress;
     }
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     if (explore(&setup, &result, &error) != BATON_OK) {
         code = print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     } else {
-        explore_remember(args, stage, &result);
-        code = explore_finish(args, &result);
+        save_fault_search_result(args, stage, &result);
+        code = save_scenario_and_print_result(args, &result);
     }
     explore_result_fini(&result);
-    simulation_close(stage);
+    simulation_free(stage);
     return code;
 }

@@ -1,9 +1,10 @@
-/* baton fsm: the machine and the decisions of the daemon's own tables. */
+/* baton fsm: prints the state machine and the decision table that batond uses. */
 #include "baton/cli/baton.h"
 
 #include "api/status/fsm_json.h"
 #include "engine/fsm/fsm.h"
 #include "engine/group/decision/decision.h"
+#include "system/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,9 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-extern char **environ;
-
-static char *print_whole(size_t (*print)(char *, size_t))
+static char *print_to_string(size_t (*print)(char *, size_t))
 {
     size_t size = print(NULL, 0) + 1;
     char *text = malloc(size);
@@ -24,23 +23,8 @@ static char *print_whole(size_t (*print)(char *, size_t))
     return text;
 }
 
-static bool output_write_all(int fd, const char *text)
-{
-    size_t len = strlen(text), sent = 0;
-
-    while (sent < len) {
-        ssize_t n = write(fd, text + sent, len - sent);
-
-        if (n < 0 && errno != EINTR) {
-            return false;
-        }
-        sent += n > 0 ? (size_t)n : 0;
-    }
-    return true;
-}
-
-/* The graph through Graphviz' dot, from its standard input to ours. */
-static int draw_svg(const struct args *args, const char *graph)
+/* Renders the graph as SVG on stdout by piping it through Graphviz's dot. */
+static int render_svg_with_graphviz(const struct args *args, const char *graph)
 {
     char *const argv[] = {(char *)"dot", (char *)"-Tsvg", NULL};
     posix_spawn_file_actions_t actions;
@@ -49,7 +33,7 @@ static int draw_svg(const struct args *args, const char *graph)
     pid_t pid;
 
     if (pipe2(pipe_fd, O_CLOEXEC) != 0) {
-        return print_error(args, BATON_NO, "io", "no pipe: %s", strerror(errno));
+        return print_error(args, BATON_NO, "io", "can't create a pipe: %s", strerror(errno));
     }
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, pipe_fd[0], STDIN_FILENO);
@@ -60,11 +44,11 @@ static int draw_svg(const struct args *args, const char *graph)
         close(pipe_fd[1]);
         return print_error(
             args, BATON_NO, "not-found",
-            "svg is drawn by Graphviz, and `dot` can't be run (%s): apt install graphviz, or take "
+            "svg is drawn by Graphviz, and `dot` can't be run (%s): %s install graphviz, or use "
             "--format dot and draw it elsewhere",
-            strerror(failed));
+            strerror(failed), spawn_detect_package_manager());
     }
-    written = output_write_all(pipe_fd[1], graph);
+    written = save_write_all(pipe_fd[1], graph, strlen(graph));
     close(pipe_fd[1]);
     if (waitpid(pid, &status, 0) != pid || status != 0 || !written) {
         return print_error(args, BATON_NO, "io", "`dot -Tsvg` failed");
@@ -79,10 +63,8 @@ int command_fsm(const struct args *args)
     char *text;
 
     if (args->json) {
-        json_t *table = args->decisions ? control_json_decisions() : control_json_machine();
-
-        print_json(table);
-        json_decref(table);
+        print_json_and_free(
+            args->decisions ? control_json_decision_table() : control_json_state_machine());
         return BATON_DONE;
     }
     if (strcmp(format, "text") != 0 && strcmp(format, "dot") != 0 && strcmp(format, "svg") != 0) {
@@ -94,12 +76,12 @@ int command_fsm(const struct args *args)
             args, BATON_USAGE, "usage",
             "--decisions prints a table, not a graph: use text or --json");
     }
-    text = print_whole(
+    text = print_to_string(
         args->decisions               ? decision_print_text
         : strcmp(format, "text") == 0 ? fsm_print_text
                                       : fsm_print_dot);
     if (strcmp(format, "svg") == 0) {
-        code = draw_svg(args, text);
+        code = render_svg_with_graphviz(args, text);
     } else {
         fputs(text, stdout);
     }

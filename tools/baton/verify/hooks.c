@@ -1,7 +1,6 @@
-/* baton hooks: the one table of events, and what is switched on for each. */
+/* baton hooks: lists all hook events, and the programs that are enabled for each. */
 #include "baton/cli/baton.h"
 
-#include "baton/cli/context.h"
 #include "config/config.h"
 #include "live/exec/hooks.h"
 
@@ -11,21 +10,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const words[] = {
-    [HOOKS_NOTIFY] = "told", [HOOKS_ASKED] = "asked", [HOOKS_PROVE] = "proves"};
+static const char *const role_names[] = {
+    [HOOKS_NOTIFY] = "notify", [HOOKS_VETO] = "veto", [HOOKS_CONFIRM] = "action"};
 static const char *const states[] = {
     [HOOKS_ON] = "on", [HOOKS_OFF] = "off", [HOOKS_NOT_RUN] = "off", [HOOKS_REFUSED] = "refused"};
 
-/* ---- As JSON ----------------------------------------------------------------------------- */
-
-static json_t *file_json(const char *folder, const struct hooks_file *file, bool *ok)
+static json_t *hook_file_to_json(const char *folder, const struct hooks_file *file, bool *ok)
 {
     char path[4096], complaint[200] = "";
     const char *state = states[file->state], *why = file->why;
 
     if (file->state == HOOKS_ON) {
         snprintf(path, sizeof path, "%s/%s", folder, file->name);
-        if (hooks_complaint(path, complaint, sizeof complaint)[0] != '\0') {
+        if (hooks_check_shebang(path, complaint, sizeof complaint)[0] != '\0') {
             state = "broken";
             why = complaint;
         }
@@ -36,8 +33,8 @@ static json_t *file_json(const char *folder, const struct hooks_file *file, bool
         file->state != HOOKS_OFF && why[0] != '\0' ? why : NULL);
 }
 
-static json_t *event_json(
-    const char *directory, const char *event, const char *when, enum hooks_role word, bool *ok)
+static json_t *hook_event_to_json(
+    const char *directory, const char *event, const char *when, enum hook_role role, bool *ok)
 {
     char path[4096];
     struct hooks_folder folder;
@@ -53,31 +50,17 @@ static json_t *event_json(
     }
     *ok = *ok && refused == NULL;
     for (i = 0; i < folder.n; i++) {
-        json_array_append_new(files, file_json(path, &folder.file[i], ok));
+        json_array_append_new(files, hook_file_to_json(path, &folder.file[i], ok));
     }
     object = json_pack(
-        "{s:s,s:s,s:s,s:s?,s:o}", "event", event, "when", when, "word", words[word], "refused",
+        "{s:s,s:s,s:s,s:s?,s:o}", "event", event, "when", when, "role", role_names[role], "refused",
         refused, "hooks", files);
     hooks_folder_fini(&folder);
     return object;
 }
 
-static bool is_listed(const json_t *events, const char *name)
-{
-    const json_t *event;
-    size_t i;
-
-    json_array_foreach(events, i, event)
-    {
-        if (strcmp(text_at(event, "event"), name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Folders of events that a policy has made up. */
-static void add_own(const char *directory, json_t *events, bool *ok)
+/* Adds the hook directories of custom events, which a policy defines. */
+static void list_custom_event_directories(const char *directory, json_t *events, bool *ok)
 {
     struct dirent **entry = NULL;
     int i, n = scandir(directory, &entry, NULL, alphasort);
@@ -88,11 +71,11 @@ static void add_own(const char *directory, json_t *events, bool *ok)
 
         if (len > 2 && name[0] != '.' && strcmp(name + len - 2, ".d") == 0) {
             name[len - 2] = '\0';
-            if (!is_listed(events, name)) {
+            if (find_json_object_by_field(events, "event", name) == NULL) {
                 json_array_append_new(
                     events,
-                    event_json(
-                        directory, name, "a policy asks for it by its name", HOOKS_PROVE, ok));
+                    hook_event_to_json(
+                        directory, name, "custom event, run by a policy", HOOKS_CONFIRM, ok));
             }
         }
         free(entry[i]);
@@ -100,28 +83,24 @@ static void add_own(const char *directory, json_t *events, bool *ok)
     free(entry);
 }
 
-/* ---- As a table -------------------------------------------------------------------------- */
-
-static void hooks_add_line(
+static void add_table_row(
     struct libscols_table *table, const char *event, const char *when, const char *hook)
 {
     struct libscols_line *line = scols_table_new_line(table, NULL);
 
-    if (line != NULL) {
-        scols_line_set_data(line, 0, event);
-        scols_line_set_data(line, 1, when);
-        scols_line_set_data(line, 2, hook);
-    }
+    scols_line_set_data(line, 0, event);
+    scols_line_set_data(line, 1, when);
+    scols_line_set_data(line, 2, hook);
 }
 
-/* One that is on, or would not be run. */
-static bool is_shown(const json_t *hook)
+/* Returns true if the hook is enabled, or has a problem that prevents it from running. */
+static bool is_hook_enabled_or_broken(const json_t *hook)
 {
     return strcmp(text_at(hook, "state"), "off") != 0 || text_at(hook, "why")[0] != '\0';
 }
 
-/* The programs that are shown, one a line. */
-static void add_event(struct libscols_table *table, const json_t *event)
+/* Adds the table rows of an event: one for each hook that is shown. */
+static void add_event_rows(struct libscols_table *table, const json_t *event)
 {
     const char *name = text_at(event, "event"), *when = text_at(event, "when");
     const json_t *hook;
@@ -133,95 +112,90 @@ static void add_event(struct libscols_table *table, const json_t *event)
     {
         const char *why = text_at(hook, "why");
 
-        if (is_shown(hook)) {
+        if (is_hook_enabled_or_broken(hook)) {
             snprintf(
                 text, sizeof text, "%s%s%s", text_at(hook, "name"), why[0] != '\0' ? ": " : "",
                 why);
-            hooks_add_line(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
+            add_table_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
             lines++;
         }
     }
     if (text_at(event, "refused")[0] != '\0') {
-        snprintf(text, sizeof text, "its folder: %s", text_at(event, "refused"));
-        hooks_add_line(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
+        snprintf(text, sizeof text, "hook directory: %s", text_at(event, "refused"));
+        add_table_row(table, lines == 0 ? name : "", lines == 0 ? when : "", text);
     } else if (lines == 0) {
-        hooks_add_line(table, name, when, "-");
+        add_table_row(table, name, when, "-");
     }
 }
 
-static void print_table(const json_t *result)
+static void print_hooks_table(const json_t *result)
 {
     struct libscols_table *table = scols_new_table();
     const json_t *event;
     size_t i;
 
-    if (table == NULL) {
-        return;
-    }
     scols_table_new_column(table, "EVENT", 0.1, 0);
     scols_table_new_column(table, "WHEN", 0.5, 0);
     scols_table_new_column(table, "PROGRAMS", 0.3, 0);
     scols_table_set_column_separator(table, "  ");
     json_array_foreach(json_object_get(result, "events"), i, event)
     {
-        add_event(table, event);
+        add_event_rows(table, event);
     }
     scols_print_table(table);
     scols_unref_table(table);
 }
 
-/* ---- On a terminal, which has no room for the table ---------------------------------------- */
-
-static void print_event(FILE *out, const json_t *event)
+static void print_hook_event(FILE *out, const json_t *event)
 {
     const char *refused = text_at(event, "refused");
     const json_t *hook;
     size_t i;
 
     fprintf(
-        out, "%s%-12s%s  %s\n", print_bold(), text_at(event, "event"), print_plain(),
+        out, "%s%-12s%s  %s\n", ansi_bold(), text_at(event, "event"), ansi_reset(),
         text_at(event, "when"));
     json_array_foreach(json_object_get(event, "hooks"), i, hook)
     {
         const char *state = text_at(hook, "state"), *why = text_at(hook, "why");
 
-        if (is_shown(hook)) {
+        if (is_hook_enabled_or_broken(hook)) {
             fprintf(
                 out, "%14s%s%s%s%s%s\n", "",
-                print_colour(
+                ansi_colour_for_status(
                     strcmp(state, "on") == 0    ? "ok"
                     : strcmp(state, "off") == 0 ? "unknown"
                                                 : "fail"),
-                text_at(hook, "name"), print_plain(), why[0] != '\0' ? ": " : "", why);
+                text_at(hook, "name"), ansi_reset(), why[0] != '\0' ? ": " : "", why);
         }
     }
     if (refused[0] != '\0') {
-        fprintf(out, "%14s%sits folder%s: %s\n", "", print_colour("fail"), print_plain(), refused);
+        fprintf(
+            out, "%14s%shook directory%s: %s\n", "", ansi_colour_for_status("fail"), ansi_reset(),
+            refused);
     }
 }
 
-static void print_all(const json_t *result)
+static void print_hooks(const json_t *result)
 {
     const json_t *event;
     struct wrap fold;
     FILE *out = wrap_open(&fold);
     size_t i;
 
-    if (print_terminal()) {
+    if (stdout_is_tty()) {
         json_array_foreach(json_object_get(result, "events"), i, event)
         {
-            print_event(out, event);
+            print_hook_event(out, event);
         }
     } else {
-        print_table(result);
+        print_hooks_table(result);
     }
     fprintf(
-        out, "\nThey are in %s/EVENT.d and run as %s. Try them: baton hooks test EVENT\n",
+        out, "\nHooks are in %s/EVENT.d and run as %s. Try them: baton hooks test EVENT\n",
         text_at(result, "directory"), text_at(result, "user"));
     wrap_close(&fold);
 }
-
-/* ---- The command ------------------------------------------------------------------------- */
 
 int command_hooks(const struct args *args)
 {
@@ -232,7 +206,7 @@ int command_hooks(const struct args *args)
     bool ok = true;
     size_t i;
 
-    if (config_load(args->config != NULL ? args->config : CONTEXT_CONFIG, &config, &error) !=
+    if (config_load(args->config != NULL ? args->config : CONFIG_DEFAULT, &config, &error) !=
         BATON_OK) {
         return print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     }
@@ -241,11 +215,11 @@ int command_hooks(const struct args *args)
         const struct hooks_event *event = &hooks_events[i];
 
         json_array_append_new(
-            events,
-            event_json(config->hooks_directory, event->name, event->when, event->word, &ok));
+            events, hook_event_to_json(
+                        config->hooks_directory, event->name, event->when, event->role, &ok));
     }
-    add_own(config->hooks_directory, events, &ok);
-    hooks_user_find(NULL, true, &user, NULL);
+    list_custom_event_directories(config->hooks_directory, events, &ok);
+    hooks_look_up_user_account(NULL, true, &user, NULL);
     result = json_pack(
         "{s:b,s:s,s:s,s:o}", "ok", ok, "directory", config->hooks_directory, "user",
         config->hooks_user != NULL ? config->hooks_user
@@ -255,7 +229,7 @@ int command_hooks(const struct args *args)
     if (args->json) {
         print_json(result);
     } else {
-        print_all(result);
+        print_hooks(result);
     }
     json_decref(result);
     config_free(config);

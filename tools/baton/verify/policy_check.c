@@ -1,7 +1,6 @@
-/* baton policy check: load a policy as the daemon would, say what is in it, what is odd about
- * it, and what a short exploration found. */
+/* baton policy check: loads a policy as batond would, and prints its contents, lint warnings, and
+ * the result of a short exploration. */
 #include "baton/cli/baton.h"
-#include "policy_site.h"
 
 #include "check/loader.h"
 #include "check/policy_trial.h"
@@ -12,9 +11,44 @@
 #include <string.h>
 #include <unistd.h>
 
-/* ---- Where it would run ---------------------------------------------------------------- */
+#define PARAMS_MAX (ARGS_SETS_MAX * 2)
 
-static const struct config_group *policy_command_find_group(
+/* Fills `site` with an example group of two nodes, for use without a configuration. */
+static void fill_example_group(struct site *site)
+{
+    memset(site, 0, sizeof *site);
+    site->group = "example";
+    site->floating = "192.0.2.100/24"; /* reserved for examples by RFC 5737 */
+    site->interface = "eth0";
+    site->share = "/srv/share";
+    site->gateway = "192.0.2.1";
+    site->n_nodes = 2;
+    site->node[0] = (struct site_node){"server01", "192.0.2.11", "ssh", 1, NULL, 0, 0};
+    site->node[1] = (struct site_node){"server02", "192.0.2.12", "ssh", 2, NULL, 0, 0};
+}
+
+/* Applies the --set NAME=VALUE options to the policy's parameters. `site` points into `pair`. */
+static void apply_set_options(const struct args *args, struct site *site, struct world_pair *pair)
+{
+    size_t n = 0, i;
+
+    for (i = 0; i < (size_t)site->n_params && n < PARAMS_MAX; i++) {
+        pair[n++] = site->param[i];
+    }
+    for (i = 0; i < (size_t)args->n_sets && n < PARAMS_MAX; i++) {
+        size_t at = 0;
+
+        while (at < n && strcmp(pair[at].name, args->set[i].name) != 0) {
+            at++;
+        }
+        pair[at] = (struct world_pair){args->set[i].name, args->set[i].value};
+        n = at == n ? n + 1 : n;
+    }
+    site->param = pair;
+    site->n_params = (int)n;
+}
+
+static const struct config_group *find_policy_group(
     const struct args *args, const struct config *config)
 {
     char file[4096], other[4096];
@@ -28,7 +62,7 @@ static const struct config_group *policy_command_find_group(
                 return group;
             }
         } else if (
-            realpath(group->policy_file, file) != NULL && realpath(args->word[0], other) != NULL &&
+            realpath(group->policy_file, file) != NULL && realpath(args->arg[0], other) != NULL &&
             strcmp(file, other) == 0) {
             return group;
         }
@@ -36,7 +70,7 @@ static const struct config_group *policy_command_find_group(
     return args->group == NULL && config->n_groups > 0 ? &config->group[0] : NULL;
 }
 
-static bool takes_address(const struct policy *policy)
+static bool has_address_resource(const struct policy *policy)
 {
     const struct policy_table *table = policy_table(policy);
 
@@ -48,38 +82,39 @@ static bool takes_address(const struct policy *policy)
     return false;
 }
 
-/* The example has all that a policy may use. One that takes no floating address along is meant
- * for a group without one. */
-static void narrow_example(const struct args *args, const char *lua, struct site *site)
+/* Removes the floating address from the example group if the policy does not manage one. */
+static void drop_unused_floating_address(
+    const struct args *args, const char *lua, struct site *site)
 {
     struct site narrow = *site;
-    struct loader_want want = {
-        .file = args->word[0], .lua_directory = lua, .site = site, .world = loader_world()};
+    struct loader_options want = {
+        .file = args->arg[0],
+        .lua_directory = lua,
+        .site = site,
+        .world = loader_stub_io_interface()};
     struct policy *policy = NULL;
 
-    if (loader_policy(&want, &policy, NULL) == BATON_OK && takes_address(policy)) {
+    if (loader_load_policy(&want, &policy, NULL) == BATON_OK && has_address_resource(policy)) {
         policy_free(policy);
         return;
     }
     policy_free(policy);
     narrow.floating = narrow.interface = NULL;
     want.site = &narrow;
-    if (loader_policy(&want, &policy, NULL) == BATON_OK) {
+    if (loader_load_policy(&want, &policy, NULL) == BATON_OK) {
         policy_free(policy);
         *site = narrow;
     }
 }
 
-/* ---- What is in it --------------------------------------------------------------------- */
-
-static json_t *action_json(const struct group_action_rules *action)
+static json_t *action_to_json(const struct group_action_rules *action)
 {
     return json_pack(
         "{s:s,s:I,s:i,s:I}", "name", action->name, "deadline_ms", (json_int_t)action->deadline_ms,
         "attempts", action->attempts, "retry_ms", (json_int_t)action->retry_ms);
 }
 
-static json_t *policy_json(const struct policy *policy)
+static json_t *policy_to_json(const struct policy *policy)
 {
     const struct policy_table *table = policy_table(policy);
     json_t *object = json_pack("{s:b,s:s}", "ok", 1, "file", policy_file(policy));
@@ -107,7 +142,7 @@ static json_t *policy_json(const struct policy *policy)
     json_object_set_new(object, "transitions", array);
     array = json_array();
     for (i = 0; i < table->rules.n_remediations; i++) {
-        json_array_append_new(array, action_json(&table->rules.remediation[i].action));
+        json_array_append_new(array, action_to_json(&table->rules.remediation[i].action));
     }
     json_object_set_new(object, "remediation", array);
     array = json_array();
@@ -120,16 +155,15 @@ static json_t *policy_json(const struct policy *policy)
     json_object_set_new(object, "resources", array);
     array = json_array();
     for (i = 0; i < table->rules.n_fences; i++) {
-        json_array_append_new(array, action_json(&table->rules.fence[i]));
+        json_array_append_new(array, action_to_json(&table->rules.fence[i]));
     }
     json_object_set_new(object, "fence", array);
     return object;
 }
 
-static void print_actions(const json_t *object, const char *key)
+static void print_action_deadlines(const json_t *object, const char *key)
 {
     const json_t *array = json_object_get(object, key), *action;
-    char age[64];
     size_t i;
 
     if (json_array_size(array) == 0) {
@@ -138,22 +172,22 @@ static void print_actions(const json_t *object, const char *key)
     printf("  %s\n", key);
     json_array_foreach(array, i, action)
     {
-        printf(
-            "    %zu. %s, within %s", i + 1, text_at(action, "name"),
-            date_span(int_at(action, "deadline_ms"), age, sizeof age));
+        printf("    %zu. %s", i + 1, text_at(action, "name"));
+        if (int_at(action, "deadline_ms") > 0) { /* 0: the resources' own timeouts apply */
+            printf(", within %s", duration_at(action, "deadline_ms").text);
+        }
         if (int_at(action, "attempts") > 1) {
             printf(
                 ", up to %lld times, %s apart", (long long)int_at(action, "attempts"),
-                date_span(int_at(action, "retry_ms"), age, sizeof age));
+                duration_at(action, "retry_ms").text);
         }
         printf("\n");
     }
 }
 
-static void print_policy(const json_t *object, const char *how)
+static void print_policy_summary(const json_t *object, const char *how)
 {
     const json_t *item;
-    char every[64], timeout[64];
     size_t i;
 
     printf("%s: %s\n  resources\n", text_at(object, "file"), how);
@@ -165,10 +199,10 @@ static void print_policy(const json_t *object, const char *how)
     json_array_foreach(json_object_get(object, "probes"), i, item)
     {
         printf(
-            "    %s every %s, waits %s; fails after %lld in a row, ok after %lld\n",
-            text_at(item, "name"), date_span(int_at(item, "every_ms"), every, sizeof every),
-            date_span(int_at(item, "timeout_ms"), timeout, sizeof timeout),
-            (long long)int_at(item, "fall"), (long long)int_at(item, "rise"));
+            "    %s every %s, timeout %s; fails after %lld in a row, ok after %lld\n",
+            text_at(item, "name"), duration_at(item, "every_ms").text,
+            duration_at(item, "timeout_ms").text, (long long)int_at(item, "fall"),
+            (long long)int_at(item, "rise"));
     }
     if (json_array_size(json_object_get(object, "transitions")) > 0) {
         printf("  transitions\n");
@@ -179,11 +213,9 @@ static void print_policy(const json_t *object, const char *how)
             "    %s -> %s (line %lld)\n", text_at(item, "from"), text_at(item, "to"),
             (long long)int_at(item, "line"));
     }
-    print_actions(object, "remediation");
-    print_actions(object, "fence");
+    print_action_deadlines(object, "remediation");
+    print_action_deadlines(object, "fence");
 }
-
-/* ---- What is odd, and what was found --------------------------------------------------- */
 
 struct checking {
     const struct args *args;
@@ -198,8 +230,8 @@ static void clear_progress(const struct checking *checking)
     }
 }
 
-/* Said at once, before it is explored: that takes its time. */
-static void on_found(void *arg, const char *file, int line, const char *text)
+/* Prints a policy's lint warning immediately, because the fault search that follows is slow. */
+static void on_policy_warning(void *arg, const char *file, int line, const char *text)
 {
     struct checking *checking = arg;
 
@@ -211,18 +243,18 @@ static void on_found(void *arg, const char *file, int line, const char *text)
         checking->warnings, json_pack("{s:s,s:i,s:s}", "file", file, "line", line, "text", text));
 }
 
-static void on_progress(void *arg, const struct explore_progress *progress)
+static void on_fault_search_progress(void *arg, const struct explore_progress *progress)
 {
     clear_progress(arg);
     fprintf(stderr, "%lld runs, %.0f a second", (long long)progress->runs, progress->runs_a_second);
 }
 
-static json_t *exploration_json(const struct policy_trial *rehearsal)
+static json_t *fault_search_result_to_json(const struct policy_trial *trial)
 {
-    const struct explore_result *result = &rehearsal->result;
+    const struct explore_result *result = &trial->result;
     json_t *found = json_null();
 
-    if (!rehearsal->explored) {
+    if (!trial->explored) {
         return json_null();
     }
     if (result->failed) {
@@ -231,85 +263,78 @@ static json_t *exploration_json(const struct policy_trial *rehearsal)
             result->failure.text, "scenario", result->failure.scenario);
     }
     return json_pack(
-        "{s:i,s:I,s:I,s:b,s:o}", "faults", rehearsal->faults, "runs", (json_int_t)result->done.runs,
+        "{s:i,s:I,s:I,s:b,s:o}", "faults", trial->faults, "runs", (json_int_t)result->done.runs,
         "took_ms", (json_int_t)result->took_ms, "complete", result->complete, "found", found);
 }
 
-static void print_findings(const struct args *args, const struct policy_trial *rehearsal)
+static void print_fault_search_findings(const struct args *args, const struct policy_trial *trial)
 {
-    char text[REHEARSAL_TEXT_MAX];
+    char text[POLICY_TRIAL_TEXT_MAX];
 
-    policy_trial_format(rehearsal, text, sizeof text);
+    policy_trial_format_summary(trial, text, sizeof text);
     printf("  exploration\n    %s\n", text);
-    if (!rehearsal->explored || !rehearsal->result.failed) {
+    if (!trial->explored || !trial->result.failed) {
         return;
     }
-    printf("    found: %s\n", rehearsal->result.failure.text);
+    printf("    found: %s\n", trial->result.failure.text);
     if (args->out != NULL) {
-        printf("    the scenario is in %s; play it with baton simulate\n", args->out);
+        printf("    the scenario is in %s; run it with baton simulate\n", args->out);
     } else {
-        printf("    the scenario that shows it is written by --out FILE\n");
+        printf("    a scenario that reproduces the failure is written by --out FILE\n");
     }
     fflush(stdout);
 }
 
-/* The scenario of what was found, to where it was asked for. */
-static enum baton_err write_scenario(
-    const struct args *args, const struct policy_trial *rehearsal, struct baton_error *error)
+/* Writes the scenario that reproduces the failure to the file given by --out, if any. */
+static enum baton_err save_failing_scenario(
+    const struct args *args, const struct policy_trial *trial, struct baton_error *error)
 {
-    const char *text = rehearsal->result.failure.scenario;
+    const char *text = trial->result.failure.scenario;
 
-    if (args->out == NULL || text == NULL) {
-        return BATON_OK;
-    }
-    if (!save_file(args->out, text, strlen(text))) {
+    if (args->out != NULL && text != NULL && !save_file(args->out, text, strlen(text))) {
         return baton_fail(error, BATON_IO, "%s: can't be written: %s", args->out, strerror(errno));
     }
     return BATON_OK;
 }
 
-/* ---- The command ------------------------------------------------------------------------ */
-
-static const char *verdict_words(const struct policy_trial *rehearsal, char *text, size_t size)
+static const char *format_policy_verdict(const struct policy_trial *trial, char *text, size_t size)
 {
-    if (rehearsal->explored && rehearsal->result.failed) {
-        return "loads, but fails when it is explored";
+    if (trial->explored && trial->result.failed) {
+        return "loads, but fails under simulated faults";
     }
-    if (rehearsal->explored && rehearsal->result.endless[0] != '\0') {
+    if (trial->explored && trial->result.livelock[0] != '\0') {
         return "loads, but never settles";
     }
-    if (rehearsal->explored && !rehearsal->result.complete) {
-        return "loads, but is not fully explored; allow more with --time";
+    if (trial->explored && !trial->result.complete) {
+        return "loads, but not all faults were simulated; raise --time";
     }
-    if (rehearsal->warnings == 0) {
+    if (trial->warnings == 0) {
         return "good";
     }
     snprintf(
-        text, size, "good, with %d warning%s", rehearsal->warnings,
-        rehearsal->warnings == 1 ? "" : "s");
+        text, size, "good, with %d warning%s", trial->warnings, trial->warnings == 1 ? "" : "s");
     return text;
 }
 
-/* Print it. Returns the exit code. */
-static int policy_command_tell(
-    const struct args *args, const struct checking *checking, const struct policy_trial *rehearsal)
+/* Prints the result of the policy check. Returns the exit code. */
+static int print_check_result(
+    const struct args *args, const struct checking *checking, const struct policy_trial *trial)
 {
     struct baton_error error = {0};
-    enum baton_err err = policy_trial_verdict(rehearsal, &error);
-    json_t *object = policy_json(rehearsal->policy);
+    enum baton_err err = policy_trial_get_failure_error(trial, &error);
+    json_t *object = policy_to_json(trial->policy);
     char words[64];
 
-    if (err != BATON_OK && write_scenario(args, rehearsal, &error) != BATON_OK) {
+    if (err != BATON_OK && save_failing_scenario(args, trial, &error) != BATON_OK) {
         err = error.code;
     }
-    if (err == BATON_OK && args->strict && rehearsal->warnings > 0) {
+    if (err == BATON_OK && args->strict && trial->warnings > 0) {
         err = baton_fail(
             &error, BATON_REFUSED, "%s: %d warning%s, and --strict is given",
-            policy_file(rehearsal->policy), rehearsal->warnings,
-            rehearsal->warnings == 1 ? "" : "s");
+            policy_file(trial->policy), trial->warnings, trial->warnings == 1 ? "" : "s");
     }
     json_object_set(object, "warnings", checking->warnings);
-    json_object_set_new(object, "exploration", exploration_json(rehearsal));
+    json_object_set_new(object, "exploration", fault_search_result_to_json(trial));
     if (args->json && err != BATON_OK) {
         json_object_set_new(object, "ok", json_false());
         json_object_set_new(
@@ -319,8 +344,8 @@ static int policy_command_tell(
     if (args->json) {
         print_json(object);
     } else {
-        print_policy(object, verdict_words(rehearsal, words, sizeof words));
-        print_findings(args, rehearsal);
+        print_policy_summary(object, format_policy_verdict(trial, words, sizeof words));
+        print_fault_search_findings(args, trial);
     }
     json_decref(object);
     if (err != BATON_OK && !args->json) {
@@ -329,8 +354,8 @@ static int policy_command_tell(
     return err == BATON_OK ? BATON_DONE : BATON_NO;
 }
 
-/* `config` is NULL where there is none. */
-static int policy_command_check(
+/* Checks the policy and returns the exit code. `config` is NULL without --config. */
+static int lint_and_simulate_policy(
     const struct args *args, const char *lua, const struct config *config,
     const struct policy_limits *limits, const struct site *site)
 {
@@ -339,8 +364,8 @@ static int policy_command_check(
         .warnings = json_array(),
         .progress = !args->json && isatty(STDERR_FILENO),
     };
-    struct rehearsal_setup setup = {
-        .file = args->word[0],
+    struct policy_trial_setup setup = {
+        .file = args->arg[0],
         .lua_directory = lua,
         .limits = limits,
         .site = site,
@@ -348,20 +373,20 @@ static int policy_command_check(
         .peers = config != NULL ? config->peers : NULL,
         .faults = (int)args->faults,
         .time_ms = args->time_s * 1000,
-        .found = on_found,
-        .progress = checking.progress ? on_progress : NULL,
+        .found = on_policy_warning,
+        .progress = checking.progress ? on_fault_search_progress : NULL,
         .arg = &checking,
     };
     struct baton_error error = {0};
-    struct policy_trial rehearsal;
-    enum baton_err err = policy_trial_run(&setup, &rehearsal, &error);
+    struct policy_trial trial;
+    enum baton_err err = policy_trial_lint_and_simulate(&setup, &trial, &error);
     int code;
 
     clear_progress(&checking);
     code = err == BATON_OK
-               ? policy_command_tell(args, &checking, &rehearsal)
+               ? print_check_result(args, &checking, &trial)
                : print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
-    policy_trial_fini(&rehearsal);
+    policy_trial_fini(&trial);
     json_decref(checking.warnings);
     return code;
 }
@@ -373,31 +398,32 @@ int command_policy_check(const struct args *args)
     const struct config_group *group;
     struct config *config = NULL;
     struct baton_error error = {0};
-    struct world_pair pair[ARGS_SETS_MAX * 2];
-    const char *folder;
-    char lua[4096];
+    struct world_pair pair[PARAMS_MAX];
     int code;
 
     if (args->config == NULL) {
-        policy_site_example(&site);
-        policy_site_add_sets(args, &site, pair, ARGS_SETS_MAX * 2);
-        folder = policy_site_find_lua(args, lua, sizeof lua);
-        narrow_example(args, folder, &site);
-        return policy_command_check(args, folder, NULL, &limits, &site);
+        char *lua = args->lua != NULL ? strdup(args->lua) : config_shipped_file_path("lua");
+
+        fill_example_group(&site);
+        apply_set_options(args, &site, pair);
+        drop_unused_floating_address(args, lua, &site);
+        code = lint_and_simulate_policy(args, lua, NULL, &limits, &site);
+        free(lua);
+        return code;
     }
     if (config_load(args->config, &config, &error) != BATON_OK) {
         return print_error(args, BATON_NO, baton_err_name(error.code), "%s", error.text);
     }
-    group = policy_command_find_group(args, config);
+    group = find_policy_group(args, config);
     if (group == NULL) {
         code = print_error(
             args, BATON_NO, "not-found", "%s has no group %s", args->config,
             args->group == NULL ? "at all" : args->group);
     } else {
-        config_site(config, group, &site);
-        policy_site_add_sets(args, &site, pair, ARGS_SETS_MAX * 2);
+        config_describe_group_for_policy(config, group, &site);
+        apply_set_options(args, &site, pair);
         limits = (struct policy_limits){group->memory_max, group->instructions_max};
-        code = policy_command_check(
+        code = lint_and_simulate_policy(
             args, args->lua != NULL ? args->lua : config->lua_directory, config, &limits, &site);
     }
     config_free(config);

@@ -1,4 +1,4 @@
-/* baton preflight: is all as it must be, before it is needed? */
+/* baton preflight: checks in advance that everything a failover needs is in place. */
 #include "preflight.h"
 
 #include "api/client.h"
@@ -10,20 +10,17 @@
 #include "engine/controller/readiness.h"
 #include "live/journal/journal.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
-#define AT_ONCE 8 /* on one node: sshd lets ten log in at a time */
+#define CONCURRENT_CHECKS 8 /* concurrent checks per node; sshd allows ten logins at once */
 
 struct preflight {
     const struct args *args;
     struct context *context;
     struct expiry *expiry;
-    struct etcd_health *etcd_health; /* NULL: there is no etcd */
-    struct run *run;                 /* of each group */
+    struct etcd_health *etcd_health; /* NULL if etcd is not configured */
+    struct run *run;                 /* state of the preflight checks, one entry per group */
     int total, done;
-    char last[GROUP_TEXT_MAX]; /* what answered last, in words */
 };
 
 struct run {
@@ -32,18 +29,17 @@ struct run {
     struct readiness *readiness;
 };
 
-/* ---- What no node can say ---------------------------------------------------------------- */
-
-static void say_drill(const struct run *run, struct readiness_word *word)
+static void check_last_drill(const struct run *run, struct readiness_fact_result *word)
 {
     const struct context *context = run->preflight->context;
     struct baton_error error = {0};
     int64_t drilled_ms = 0;
-    char *file = text_format("%s/" JOURNAL_FILE, context->state);
-    enum baton_err err = journal_last_drill(file, run->group->config->name, &drilled_ms, &error);
+    char *file = text_format_alloc("%s/" JOURNAL_FILE, context->state);
+    enum baton_err err =
+        journal_get_last_planned_move_time(file, run->group->config->name, &drilled_ms, &error);
 
     free(file);
-    readiness_drill(
+    readiness_check_last_drill_age(
         run->group->config->name, context->config->peers != NULL, drilled_ms,
         context->world->ops->wall_ms(context->world), word);
     if (err != BATON_OK && err != BATON_NOT_FOUND) {
@@ -51,7 +47,8 @@ static void say_drill(const struct run *run, struct readiness_word *word)
     }
 }
 
-static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word *word)
+static void run_controller_side_check(
+    void *arg, enum readiness_fact fact, struct readiness_fact_result *word)
 {
     const struct run *run = arg;
     const struct context *context = run->preflight->context;
@@ -63,44 +60,43 @@ static void say_fact(void *arg, enum readiness_fact fact, struct readiness_word 
         etcd_health_check(run->preflight->etcd_health, fact, &run->group->site, word);
         return;
     case READINESS_FENCE:
-        readiness_facts_fence(context->config, run->group->policy, word);
+        readiness_check_fencing_configured(context->config, run->group->policy, word);
         return;
     case READINESS_DRILL:
-        say_drill(run, word);
+        check_last_drill(run, word);
         return;
     case READINESS_CERTIFICATES:
-        certificate_expiry_ask(run->preflight->expiry, run->group->config, word);
+        certificate_expiry_check(run->preflight->expiry, run->group->config, word);
         return;
     default:
-        readiness_facts_explored(
+        readiness_check_policy_explored(
             context->state, context->config->file, run->group->policy, &run->group->site, INT64_MAX,
             word);
     }
 }
 
-/* ---- While it asks ----------------------------------------------------------------------- */
-
-static bool shows(const struct preflight *preflight)
+static bool is_progress_shown(const struct preflight *preflight)
 {
-    return !preflight->args->json && print_fancy();
+    return !preflight->args->json && ansi_is_enabled();
 }
 
-static void on_check_changed(
+static void count_and_show_finished_check(
     void *arg, const struct readiness_item *item, const struct readiness_item *before)
 {
     struct run *run = arg;
     struct preflight *preflight = run->preflight;
+    char last[GROUP_TEXT_MAX];
 
     (void)before;
     preflight->done++;
     snprintf(
-        preflight->last, sizeof preflight->last, "%s%s%s",
+        last, sizeof last, "%s%s%s",
         item->node != GROUP_NOBODY ? group_node_name(run->group->state, item->node) : "",
         item->node != GROUP_NOBODY ? ": " : "", item->title);
-    if (shows(preflight)) {
+    if (is_progress_shown(preflight)) {
         printf(
-            "\r\033[K%s▸%s %d of %d  %.60s", print_colour("running"), print_plain(),
-            preflight->done, preflight->total, preflight->last);
+            "\r\033[K%s▸%s %d of %d  %.60s", ansi_colour_for_status("running"), ansi_reset(),
+            preflight->done, preflight->total, last);
         fflush(stdout);
     }
 }
@@ -116,42 +112,42 @@ static void preflight_begin(struct preflight *preflight)
     preflight->run = calloc((size_t)context->n_groups, sizeof *preflight->run);
     for (i = 0; i < context->n_groups; i++) {
         struct run *run = &preflight->run[i];
-        struct readiness_word early;
+        struct readiness_fact_result early;
         struct readiness_setup setup = {
             .policy = context->group[i].policy,
             .world = context->world,
             .n_nodes = context->group[i].config->n_nodes,
             .self = context->group[i].self,
-            .fencing_tokens = config_keeps_tokens(context->config, context->group[i].config),
+            .fencing_tokens = config_uses_fencing_tokens(context->config, context->group[i].config),
             .certificates =
-                certificate_expiry_ask(preflight->expiry, context->group[i].config, &early) > 0,
+                certificate_expiry_check(preflight->expiry, context->group[i].config, &early) > 0,
             .preflight = true,
             .etcd = preflight->etcd_health != NULL,
-            .fact = say_fact,
-            .on_change = on_check_changed,
+            .fact = run_controller_side_check,
+            .on_change = count_and_show_finished_check,
             .arg = run,
         };
 
         run->preflight = preflight;
         run->group = &context->group[i];
         run->readiness = readiness_new(&setup);
-        preflight->total += readiness_count(run->readiness);
+        preflight->total += readiness_count_checks(run->readiness);
     }
     while ((certificate_expiry_is_busy(preflight->expiry) ||
             etcd_health_is_busy(preflight->etcd_health)) &&
            !context->stopped) {
-        context_turn(context);
+        context_run_loop_once(context);
     }
     for (i = 0; i < context->n_groups; i++) {
-        readiness_ask_all(preflight->run[i].readiness, AT_ONCE);
+        readiness_run_all_checks(preflight->run[i].readiness, CONCURRENT_CHECKS);
     }
 }
 
-static void preflight_end(struct preflight *preflight)
+static void preflight_fini(struct preflight *preflight)
 {
     int i;
 
-    for (i = 0; preflight->run != NULL && i < preflight->context->n_groups; i++) {
+    for (i = 0; i < preflight->context->n_groups; i++) {
         readiness_free(preflight->run[i].readiness);
     }
     free(preflight->run);
@@ -159,9 +155,7 @@ static void preflight_end(struct preflight *preflight)
     etcd_health_free(preflight->etcd_health);
 }
 
-/* ---- What it came to --------------------------------------------------------------------- */
-
-static json_t *result_of(const struct preflight *preflight)
+static json_t *preflight_to_json(const struct preflight *preflight)
 {
     const struct context *context = preflight->context;
     json_t *groups = json_array();
@@ -182,38 +176,37 @@ static json_t *result_of(const struct preflight *preflight)
     return json_pack("{s:b,s:o}", "ok", ok, "groups", groups);
 }
 
-json_t *preflight_ask(const struct args *args, struct context *context)
+json_t *preflight_run(const struct args *args, struct context *context)
 {
     struct preflight preflight = {.args = args, .context = context};
     json_t *result = NULL;
 
     preflight_begin(&preflight);
     while (preflight.done < preflight.total && !context->stopped) {
-        context_turn(context);
+        context_run_loop_once(context);
     }
-    if (shows(&preflight)) {
+    if (is_progress_shown(&preflight)) {
         printf("\r\033[K");
     }
     if (context->stopped) {
         print_error(
-            args, BATON_NO, "stopped", "stopped after %d of %d", preflight.done, preflight.total);
+            args, BATON_NO, "stopped", "stopped after %d of %d checks", preflight.done,
+            preflight.total);
     } else {
-        result = result_of(&preflight);
+        result = preflight_to_json(&preflight);
     }
-    preflight_end(&preflight);
+    preflight_fini(&preflight);
     return result;
 }
 
-static int preflight_finish(const struct args *args, json_t *result)
+static int print_preflight_result(const struct args *args, json_t *result)
 {
     int code = bool_at(result, "ok") ? BATON_DONE : BATON_NO;
 
-    if (result == NULL) {
-        code = BATON_NO;
-    } else if (args->json) {
+    if (result != NULL && args->json) {
         print_json(result);
-    } else {
-        preflight_text(result);
+    } else if (result != NULL) {
+        preflight_print_tables(result);
     }
     json_decref(result);
     return code;
@@ -223,9 +216,8 @@ int command_preflight(const struct args *args)
 {
     struct context context;
     struct baton_error error = {0};
-    const char *name = args->n_words > 0 ? args->word[0] : NULL;
-    int code = context_open(&context, args->config, name, &error) == BATON_OK
-                   ? preflight_finish(args, preflight_ask(args, &context))
+    int code = context_open(&context, args->config, args_group_name(args), &error) == BATON_OK
+                   ? print_preflight_result(args, preflight_run(args, &context))
                    : print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
 
     context_close(&context);

@@ -1,8 +1,7 @@
-/* `baton preflight`: preflight.c asks, and preflight_text.c prints the result.
+/* `baton preflight`: preflight.c runs the checks, and preflight_text.c prints the result.
  *
- * The result is the JSON that --json gives: {"ok","groups":[{"group","ok","at","checks":[…]}]},
- * see control_json_readiness.
- */
+ * The result is the JSON that --json prints: {"ok","groups":[{"group","ok","at","checks":[…]}]},
+ * see control_json_readiness. */
 #ifndef BATON_VERIFY_PREFLIGHT_H
 #define BATON_VERIFY_PREFLIGHT_H
 
@@ -10,8 +9,8 @@
 
 struct context;
 
-/* Make all checks. NULL: it was stopped by a signal, which is printed. */
-json_t *preflight_ask(const struct args *args, struct context *context);
-void preflight_text(const json_t *result);
+/* Runs all checks. If a signal interrupts them, prints an error and returns NULL. */
+json_t *preflight_run(const struct args *args, struct context *context);
+void preflight_print_tables(const json_t *result);
 
 #endif

@@ -1,14 +1,12 @@
-/* The checklist as text: a table over the nodes, and under each thing that is not so what it says
- * and what to do. */
+/* Prints the preflight result as a table with a column for each node. The details and advice of a
+ * check that did not pass follow its row. */
 #include "preflight.h"
 
 #include <string.h>
 
-/* ---- The grid ---------------------------------------------------------------------------- */
-
 #define PREFLIGHT_NODES_MAX 16
 
-/* A group's checks as a table: rows in their order, a column for each node. */
+/* A group's checks as a table: a row for each check name, a column for each node. */
 struct preflight_grid {
     const json_t *group;
     int n_nodes;
@@ -16,7 +14,7 @@ struct preflight_grid {
     int count, ok, fail, unknown;
 };
 
-static void preflight_grid(struct preflight_grid *grid, const json_t *group)
+static void init_check_grid(struct preflight_grid *grid, const json_t *group)
 {
     const json_t *check;
     size_t i;
@@ -41,40 +39,26 @@ static void preflight_grid(struct preflight_grid *grid, const json_t *group)
     }
 }
 
-/* The check of this name on node `node`; -1: that of the group. NULL: there is none. */
-static const json_t *preflight_cell(const struct preflight_grid *grid, const char *name, int node)
+/* Returns the check `name` of a node (-1: of the group), or NULL if there is none. */
+static const json_t *find_check(const struct preflight_grid *grid, const char *name, int node)
 {
-    const char *wanted = node >= 0 ? grid->node[node] : NULL;
+    const char *wanted = node >= 0 ? grid->node[node] : "";
     const json_t *check;
     size_t i;
 
     json_array_foreach(json_object_get(grid->group, "checks"), i, check)
     {
         if (strcmp(text_at(check, "name"), name) == 0 &&
-            strcmp(text_at(check, "node"), wanted != NULL ? wanted : "") == 0) {
+            strcmp(text_at(check, "node"), wanted) == 0) {
             return check;
         }
     }
     return NULL;
 }
 
-/* Is it the first of its name? */
-static bool preflight_leads(const struct preflight_grid *grid, size_t index)
-{
-    const json_t *checks = json_object_get(grid->group, "checks");
-    const char *name = text_at(json_array_get(checks, index), "name");
-    size_t i;
-
-    for (i = 0; i < index; i++) {
-        if (strcmp(text_at(json_array_get(checks, i), "name"), name) == 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Can it not be found out because its node is not reached, which another check says? */
-static bool preflight_follows(const struct preflight_grid *grid, const json_t *check)
+/* Returns true if the check's outcome is unknown because its node is unreachable, which the check
+ * "reached" already reports. */
+static bool is_due_to_unreachable_node(const struct preflight_grid *grid, const json_t *check)
 {
     const json_t *other;
     size_t i;
@@ -92,27 +76,11 @@ static bool preflight_follows(const struct preflight_grid *grid, const json_t *c
     return false;
 }
 
-/* "22 of 24 passed, 1 failed, 1 unknown". Returns `text`. */
-static const char *preflight_sum(const struct preflight_grid *grid, char *text, size_t size)
-{
-    size_t used = (size_t)snprintf(text, size, "%d of %d passed", grid->ok, grid->count);
+#define GROUP_HEAD   "group"
+#define SYMBOL_WIDTH 3 /* width of an outcome symbol, in columns */
 
-    if (grid->fail > 0 && used < size) {
-        used += (size_t)snprintf(text + used, size - used, ", %d failed", grid->fail);
-    }
-    if (grid->unknown > 0 && used < size) {
-        snprintf(text + used, size - used, ", %d unknown", grid->unknown);
-    }
-    return text;
-}
-
-/* ---- The table --------------------------------------------------------------------------- */
-
-#define GROUP_HEAD "group"
-#define SIGN_MAX   3 /* columns of the longest sign */
-
-/* All signs are as wide, whatever they take in UTF-8. */
-static const char *sign(const json_t *check)
+/* Returns the symbol for a check's outcome. All symbols have the same display width. */
+static const char *get_outcome_symbol(const json_t *check)
 {
     const char *outcome = text_at(check, "outcome");
 
@@ -120,56 +88,58 @@ static const char *sign(const json_t *check)
         return "   ";
     }
     if (strcmp(outcome, "ok") == 0) {
-        return print_fancy() ? " ✓ " : "ok ";
+        return ansi_is_enabled() ? " ✓ " : "ok ";
     }
     if (strcmp(outcome, "fail") == 0) {
-        return print_fancy() ? " ✗ " : "NO ";
+        return ansi_is_enabled() ? " ✗ " : "NO ";
     }
     return " ? ";
 }
 
-static int width_of(const char *head)
+static int get_column_width(const char *head)
 {
     int width = (int)strlen(head);
 
-    return width > SIGN_MAX ? width : SIGN_MAX;
+    return width > SYMBOL_WIDTH ? width : SYMBOL_WIDTH;
 }
 
-/* In the middle below its head. */
-static void print_sign(const json_t *check, const char *head)
+/* Prints a check's outcome symbol, centred below the column heading `head`. */
+static void print_outcome_symbol(const json_t *check, const char *head)
 {
-    int width = width_of(head), before = (width - SIGN_MAX) / 2;
+    int width = get_column_width(head), before = (width - SYMBOL_WIDTH) / 2;
 
     printf(
-        "%*s%s%s%s%*s  ", before, "", check != NULL ? print_colour(text_at(check, "outcome")) : "",
-        sign(check), check != NULL ? print_plain() : "", width - SIGN_MAX - before, "");
+        "%*s%s%s%s%*s  ", before, "",
+        check != NULL ? ansi_colour_for_status(text_at(check, "outcome")) : "",
+        get_outcome_symbol(check), check != NULL ? ansi_reset() : "", width - SYMBOL_WIDTH - before,
+        "");
 }
 
-static int indent_of(const struct preflight_grid *grid)
+static int get_title_indent(const struct preflight_grid *grid)
 {
-    int indent = width_of(GROUP_HEAD) + 2, node;
+    int indent = get_column_width(GROUP_HEAD) + 2, node;
 
     for (node = 0; node < grid->n_nodes; node++) {
-        indent += width_of(grid->node[node]) + 2;
+        indent += get_column_width(grid->node[node]) + 2;
     }
     return indent;
 }
 
-static bool is_ok(const json_t *check)
+static bool is_check_ok(const json_t *check)
 {
     return check == NULL || strcmp(text_at(check, "outcome"), "ok") == 0;
 }
 
-/* The detail that stands behind the title: of what is so, where all nodes say the same. */
-static const char *common_detail(const struct preflight_grid *grid, const char *name)
+/* Returns a check's result text if it passed with the same text on all nodes, else "". */
+static const char *find_detail_shared_by_nodes(const struct preflight_grid *grid, const char *name)
 {
     const char *detail = NULL;
     int node;
 
     for (node = -1; node < grid->n_nodes; node++) {
-        const json_t *check = preflight_cell(grid, name, node);
+        const json_t *check = find_check(grid, name, node);
 
-        if (!is_ok(check) ||
+        if (!is_check_ok(check) ||
             (check != NULL && detail != NULL && strcmp(text_at(check, "detail"), detail) != 0)) {
             return "";
         }
@@ -178,80 +148,91 @@ static const char *common_detail(const struct preflight_grid *grid, const char *
     return detail != NULL ? detail : "";
 }
 
-static void print_row(const struct preflight_grid *grid, const json_t *check)
+static void print_check_row(const struct preflight_grid *grid, const json_t *check)
 {
-    const char *name = text_at(check, "name"), *detail = common_detail(grid, name);
+    const char *name = text_at(check, "name"), *detail = find_detail_shared_by_nodes(grid, name);
     int node;
 
-    print_sign(preflight_cell(grid, name, -1), GROUP_HEAD);
+    print_outcome_symbol(find_check(grid, name, -1), GROUP_HEAD);
     for (node = 0; node < grid->n_nodes; node++) {
-        print_sign(preflight_cell(grid, name, node), grid->node[node]);
+        print_outcome_symbol(find_check(grid, name, node), grid->node[node]);
     }
     printf("%s", text_at(check, "title"));
     if (detail[0] != '\0') {
-        printf("%s: %s%s", print_dim(), detail, print_plain());
+        printf("%s: %s%s", ansi_dim(), detail, ansi_reset());
     }
     putchar('\n');
 }
 
-/* How Baton gets into a Windows server is worth reading even if it works. */
-static bool tells_each(const struct preflight_grid *grid, const char *name)
+/* Returns true if each node's detail is printed even if the check passed: it is useful to see how
+ * Baton logs in to a Windows server. */
+static bool must_print_detail_per_node(const struct preflight_grid *grid, const char *name)
 {
-    return (strcmp(name, "ways") == 0 || strcmp(name, "reached") == 0) &&
-           preflight_cell(grid, "ways", 0) != NULL && common_detail(grid, name)[0] == '\0';
+    return (strcmp(name, "login") == 0 || strcmp(name, "reached") == 0) &&
+           find_check(grid, "login", 0) != NULL &&
+           find_detail_shared_by_nodes(grid, name)[0] == '\0';
 }
 
-/* What is not so, and what to do: a line that can be copied is not wrapped. */
-static void print_trouble(const struct preflight_grid *grid, const char *name, int indent)
+/* Prints the detail and advice of failed checks, unwrapped so that commands can be copied. */
+static void print_failure_details_and_advice(
+    const struct preflight_grid *grid, const char *name, int indent)
 {
-    const char *said = "";
+    const char *last_advice = "";
     int node;
 
     for (node = -1; node < grid->n_nodes; node++) {
-        const json_t *check = preflight_cell(grid, name, node);
+        const json_t *check = find_check(grid, name, node);
         const char *advice = text_at(check, "advice");
 
-        if (check == NULL || (is_ok(check) && !tells_each(grid, name)) ||
-            preflight_follows(grid, check)) {
+        if (check == NULL || (is_check_ok(check) && !must_print_detail_per_node(grid, name)) ||
+            is_due_to_unreachable_node(grid, check)) {
             continue;
         }
         printf(
-            "%*s%s%s%s%s%s\n", indent, "", print_colour(text_at(check, "outcome")),
+            "%*s%s%s%s%s%s\n", indent, "", ansi_colour_for_status(text_at(check, "outcome")),
             node >= 0 ? grid->node[node] : "", node >= 0 ? ": " : "", text_at(check, "detail"),
-            print_plain());
-        if (advice[0] != '\0' && strcmp(advice, said) != 0) {
+            ansi_reset());
+        if (advice[0] != '\0' && strcmp(advice, last_advice) != 0) {
             printf("%*sdo this: %s\n", indent, "", advice);
-            said = advice;
+            last_advice = advice;
         }
     }
 }
 
-static void print_group(const json_t *group)
+static void print_group_checks(const json_t *group)
 {
     const json_t *check, *checks = json_object_get(group, "checks");
     struct preflight_grid grid;
-    char sum[128];
     size_t i;
     int node;
 
-    preflight_grid(&grid, group);
+    init_check_grid(&grid, group);
     printf(
-        "%s%s%s  %s\n\n%s", print_bold(), text_at(group, "group"), print_plain(),
-        preflight_sum(&grid, sum, sizeof sum), GROUP_HEAD "  ");
+        "%s%s%s  %d of %d passed", ansi_bold(), text_at(group, "group"), ansi_reset(), grid.ok,
+        grid.count);
+    if (grid.fail > 0) {
+        printf(", %d failed", grid.fail);
+    }
+    if (grid.unknown > 0) {
+        printf(", %d unknown", grid.unknown);
+    }
+    printf("\n\n" GROUP_HEAD "  ");
     for (node = 0; node < grid.n_nodes; node++) {
-        printf("%-*s  ", width_of(grid.node[node]), grid.node[node]);
+        printf("%-*s  ", get_column_width(grid.node[node]), grid.node[node]);
     }
     printf("\n");
     json_array_foreach(checks, i, check)
     {
-        if (preflight_leads(&grid, i)) {
-            print_row(&grid, check);
-            print_trouble(&grid, text_at(check, "name"), indent_of(&grid));
+        if (find_json_object_by_field(checks, "name", text_at(check, "name")) ==
+            check) { /* one row per name */
+            print_check_row(&grid, check);
+            print_failure_details_and_advice(
+                &grid, text_at(check, "name"), get_title_indent(&grid));
         }
     }
 }
 
-void preflight_text(const json_t *result)
+void preflight_print_tables(const json_t *result)
 {
     const json_t *groups = json_object_get(result, "groups"), *group;
     size_t i;
@@ -261,6 +242,6 @@ void preflight_text(const json_t *result)
         if (i > 0) {
             putchar('\n');
         }
-        print_group(group);
+        print_group_checks(group);
     }
 }

@@ -1,5 +1,5 @@
-/* Takes names and addresses out of a report. The same one always becomes the same stand-in, so the
- * report still shows what belongs together. */
+/* Removes names and addresses from a report. A given name always gets the same placeholder, so the
+ * report still shows which entries belong together. */
 #ifndef BATON_VERIFY_REDACT_H
 #define BATON_VERIFY_REDACT_H
 
@@ -11,14 +11,14 @@ struct redact;
 struct redact *redact_new(void);
 void redact_free(struct redact *redact);
 
-/* Each word of `text` is a name, in any case, and becomes "KIND1", "KIND2" and so on. NULL is fine.
- */
-void redact_name(struct redact *redact, const char *kind, const char *text);
-/* Find the names in what a server has said: DOMAIN\account, \\server\share, user@domain,
+/* Registers each word of `text` (may be NULL) as a name to be replaced by "KIND1", "KIND2" and so
+ * on. Case is ignored. */
+void redact_add_names(struct redact *redact, const char *kind, const char *text);
+/* Finds and registers the names in a server's output: DOMAIN\account, \\server\share, user@domain,
  * the folders of a path, and words in capitals. */
-void redact_learn(struct redact *redact, const char *text);
-/* Write `text` without those names, and without any IP or MAC address, domain name, or SID of a
- * domain. In a `script` only what stands in single quotes can be a name. */
+void redact_detect_and_add_names(struct redact *redact, const char *text);
+/* Writes `text` with placeholders for the registered names, IP and MAC addresses, domain names and
+ * domain SIDs. If `script` is true, names are replaced only inside single quotes. */
 void redact_write(struct redact *redact, FILE *out, const char *text, bool script);
 
 #endif

@@ -1,35 +1,35 @@
-/* baton simulate: scenarios in virtual time, and what came of them. */
+/* baton simulate: runs scenarios in virtual time and reports the results. */
 #include "baton/verify/report/report.h"
-#include "policy_site.h"
 
+#include "base/text.h"
+#include "check/etcd_placement.h"
+#include "check/loader.h"
+#include "check/readiness_facts.h"
 #include "check/simulation.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
-#define FILE_MAX    ((size_t)4 << 20) /* of a scenario, in bytes */
-#define STEPS_SHOWN 100000            /* of a run, which take some tenths of a second */
+#define FILE_MAX    ((size_t)4 << 20) /* maximum scenario size in bytes */
+#define STEPS_SHOWN 100000            /* simulator events between progress updates (some 100 ms) */
 
 struct scenario_batch {
     const struct args *args;
     struct simulation *stage;
-    char **text; /* of each scenario file, read before the first is run */
+    char **text; /* contents of each scenario file, all read before the first run */
     size_t *len;
     json_t *json;
     struct report_junit *junit;
     struct report_html *html;
     int passed, total;
-    char first[BATON_ERROR_TEXT_MAX]; /* that broke */
+    char first_failure[BATON_ERROR_TEXT_MAX]; /* error of the first failed scenario */
 };
 
-/* ---- Files ----------------------------------------------------------------------------- */
-
-/* All of it; the caller frees. A pipe is fine. */
-static char *read_text(const char *file, size_t *len, struct baton_error *error)
+/* Reads a whole file or pipe. Returns a buffer that the caller frees, or NULL on error. */
+static char *read_scenario_file(const char *file, size_t *len, struct baton_error *error)
 {
     char *text = malloc(FILE_MAX + 1);
     int fd = open(file, O_RDONLY | O_CLOEXEC);
@@ -41,7 +41,9 @@ static char *read_text(const char *file, size_t *len, struct baton_error *error)
     }
     if (n != 0) {
         if (*len == FILE_MAX) {
-            baton_fail(error, BATON_LIMIT, "%s: is larger than 4 MiB: is it a scenario?", file);
+            baton_fail(
+                error, BATON_LIMIT, "%s: the file is larger than 4 MiB, the limit for a scenario",
+                file);
         } else {
             baton_fail(error, BATON_IO, "%s: can't be read: %s", file, strerror(errno));
         }
@@ -51,35 +53,29 @@ static char *read_text(const char *file, size_t *len, struct baton_error *error)
     if (fd >= 0) {
         close(fd);
     }
-    return text != NULL ? realloc(text, *len + 1) : NULL; /* there may be thousands */
+    return text != NULL ? realloc(text, *len + 1) : NULL; /* shrink, as many files may be loaded */
 }
 
-/* ---- One scenario ---------------------------------------------------------------------- */
-
-/* The errors that scenarios have, one a line. */
-static enum baton_err check_all(struct scenario_batch *sim, struct baton_error *error)
+/* Reads and parses all scenario files. `error` receives one line for each invalid file. */
+static enum baton_err load_scenarios(struct scenario_batch *sim, struct baton_error *error)
 {
     const struct args *args = sim->args;
-    int count = args->n_words - 1, wrong = 0, i;
-    size_t used = 0;
+    int count = args->n_args - 1, wrong = 0, i;
+    struct text_buffer lines = {error->text, sizeof error->text, 0};
 
     sim->text = calloc((size_t)count, sizeof *sim->text);
     sim->len = calloc((size_t)count, sizeof *sim->len);
     for (i = 0; i < count; i++) {
         struct baton_error own = {0};
         struct scenario *scenario = NULL;
-        const char *file = args->word[i + 1];
+        const char *file = args->arg[i + 1];
 
-        sim->text[i] = read_text(file, &sim->len[i], &own);
+        sim->text[i] = read_scenario_file(file, &sim->len[i], &own);
         if (sim->text[i] == NULL ||
             scenario_read(file, sim->text[i], sim->len[i], &sim->stage->site, &scenario, &own) !=
                 BATON_OK) {
             wrong++;
-            if (used < sizeof error->text) {
-                used += (size_t)snprintf(
-                    error->text + used, sizeof error->text - used, "%s%s", wrong > 1 ? "\n" : "",
-                    own.text);
-            }
+            text_append(&lines, "%s%s", wrong > 1 ? "\n" : "", own.text);
             error->code = wrong > 1 ? error->code : own.code;
         }
         scenario_free(scenario);
@@ -87,42 +83,38 @@ static enum baton_err check_all(struct scenario_batch *sim, struct baton_error *
     return error->code;
 }
 
-static void keep_first(struct scenario_batch *sim, const struct story *story)
-{
-    if (!story->passed && sim->first[0] == '\0') {
-        snprintf(sim->first, sizeof sim->first, "%s", story->why);
-    }
-}
-
-static void simulate_tell(struct scenario_batch *sim, const struct story *story)
+static void add_scenario_result_to_reports(
+    struct scenario_batch *sim, const struct run_summary *summary)
 {
     const struct args *args = sim->args;
-    bool alone = args->n_words == 2;
+    bool alone = args->n_args == 2;
 
-    keep_first(sim, story);
-    sim->passed += story->passed;
+    if (!summary->passed && sim->first_failure[0] == '\0') {
+        snprintf(sim->first_failure, sizeof sim->first_failure, "%s", summary->why);
+    }
+    sim->passed += summary->passed;
     sim->total++;
     if (sim->json != NULL) {
-        report_json_add(sim->json, story);
+        report_json_add(sim->json, summary);
     } else {
-        if (alone || args->all || !story->passed) {
-            report_text_timeline(story);
+        if (alone || args->all || !summary->passed) {
+            report_print_timeline(summary);
         }
-        report_text_verdict(story, alone || args->all || !story->passed);
-        if (!alone && (args->all || !story->passed)) {
+        report_print_verdict(summary, alone || args->all || !summary->passed);
+        if (!alone && (args->all || !summary->passed)) {
             putchar('\n');
         }
     }
     if (sim->junit != NULL) {
-        report_junit_add(sim->junit, story);
+        report_junit_add(sim->junit, summary);
     }
     if (sim->html != NULL) {
-        report_html_add(sim->html, story);
+        report_html_add(sim->html, summary);
     }
 }
 
-/* As run_scenario, but on a terminal a scenario of weeks says how far it is. */
-static enum baton_err play_to_end(
+/* Runs a scenario like run_scenario, but shows the progress of a long one on a terminal. */
+static enum baton_err run_with_progress(
     struct run *run, const struct scenario *scenario, struct baton_error *error)
 {
     bool terminal = isatty(STDERR_FILENO) == 1, more = true;
@@ -134,8 +126,9 @@ static enum baton_err play_to_end(
         code = run_step(run, scenario->end_ms, &more, error);
         if (terminal && steps % STEPS_SHOWN == 0) {
             fprintf(
-                stderr, "\r\033[K%s of %s", run_summary_span(run_now_ms(run), now, sizeof now),
-                run_summary_span(scenario->end_ms, end, sizeof end));
+                stderr, "\r\033[K%s of %s",
+                report_format_duration(run_now_ms(run), now, sizeof now),
+                report_format_duration(scenario->end_ms, end, sizeof end));
         }
     }
     if (terminal && steps > STEPS_SHOWN) {
@@ -144,38 +137,36 @@ static enum baton_err play_to_end(
     return code == BATON_OK ? run_scenario(run, error) : code;
 }
 
-/* BATON_OK also where an expectation broke: that is told, not an error. */
-static enum baton_err play(
+/* Runs a scenario and reports it. A failed expectation is a result, and returns BATON_OK. */
+static enum baton_err simulate_scenario(
     struct scenario_batch *sim, const struct scenario *scenario, struct baton_error *error)
 {
     struct run_setup setup = {
         .scenario = scenario,
         .seed = (uint64_t)sim->args->seed,
-        .questions = sim->args->all,
+        .all_queries = sim->args->all,
     };
     struct run *run = NULL;
-    struct story story;
+    struct run_summary summary;
     struct baton_error broken = {0};
     enum baton_err code;
 
-    simulation_setup(sim->stage, &setup);
+    simulation_fill_run_setup(sim->stage, &setup);
     code = run_new(&setup, &run, error);
     if (code != BATON_OK) {
         return code;
     }
-    code = play_to_end(run, scenario, &broken);
-    run_summary_collect(&story, run, code, &broken);
-    simulate_tell(sim, &story);
-    run_summary_fini(&story);
+    code = run_with_progress(run, scenario, &broken);
+    run_summary_collect(&summary, run, code, &broken);
+    add_scenario_result_to_reports(sim, &summary);
+    run_summary_fini(&summary);
     run_free(run);
     return BATON_OK;
 }
 
-/* ---- All of them ----------------------------------------------------------------------- */
-
-static void show_progress(int done, int total, const char *file)
+static void print_batch_progress(int done, int total, const char *file)
 {
-    if (total > 1 && isatty(STDERR_FILENO) == 1 && !print_terminal()) {
+    if (total > 1 && isatty(STDERR_FILENO) == 1 && !stdout_is_tty()) {
         fprintf(stderr, "\r\033[K%d of %d  %.60s", done, total, file);
         if (done == total) {
             fputs("\r\033[K", stderr);
@@ -183,23 +174,23 @@ static void show_progress(int done, int total, const char *file)
     }
 }
 
-static enum baton_err play_all(struct scenario_batch *sim, struct baton_error *error)
+static enum baton_err simulate_all_scenarios(struct scenario_batch *sim, struct baton_error *error)
 {
-    int count = sim->args->n_words - 1, i;
+    int count = sim->args->n_args - 1, i;
     enum baton_err code = BATON_OK;
 
     for (i = 0; i < count && code == BATON_OK; i++) {
-        const char *file = sim->args->word[i + 1];
+        const char *file = sim->args->arg[i + 1];
         struct scenario *scenario = NULL;
 
-        show_progress(i, count, file);
+        print_batch_progress(i, count, file);
         code = scenario_read(file, sim->text[i], sim->len[i], &sim->stage->site, &scenario, error);
         if (code == BATON_OK) {
-            code = play(sim, scenario, error);
+            code = simulate_scenario(sim, scenario, error);
         }
         scenario_free(scenario);
     }
-    show_progress(count, count, "");
+    print_batch_progress(count, count, "");
     return code;
 }
 
@@ -223,25 +214,26 @@ static enum baton_err write_reports(struct scenario_batch *sim, struct baton_err
     size_t len;
 
     if (sim->junit != NULL) {
-        text = report_junit_end(sim->junit, &len);
+        text = report_junit_build_document(sim->junit, &len);
         code = write_report(sim->args->junit, text, len, error);
     }
     if (sim->html != NULL && code == BATON_OK) {
-        text = report_html_end(sim->html, &len);
+        text = report_html_build_page(sim->html, &len);
         code = write_report(sim->args->html, text, len, error);
     }
     return code;
 }
 
-/* A report that was asked for in the place of what is read, as by a forgotten name. */
-static enum baton_err check_reports(const struct args *args, struct baton_error *error)
+/* Refuses a report file that is also an input file, as when the argument of --junit is missing. */
+static enum baton_err reject_report_overwriting_input(
+    const struct args *args, struct baton_error *error)
 {
     const char *report[] = {args->junit, args->html};
     int i, k;
 
     for (i = 0; i < 2; i++) {
-        for (k = 0; report[i] != NULL && k < args->n_words; k++) {
-            if (save_same(report[i], args->word[k])) {
+        for (k = 0; report[i] != NULL && k < args->n_args; k++) {
+            if (is_same_file(report[i], args->arg[k])) {
                 return baton_fail(
                     error, BATON_INVALID, "%s is an input file: name another file for the report",
                     report[i]);
@@ -251,31 +243,52 @@ static enum baton_err check_reports(const struct args *args, struct baton_error 
     return BATON_OK;
 }
 
-static enum baton_err simulate(struct scenario_batch *sim, struct baton_error *error)
+void simulate_warn_of_config_problems(struct simulation *stage)
+{
+    struct run_setup run = {0};
+    struct policy *policy = NULL;
+    char text[FACTS_HOOK_TEXT_MAX];
+
+    etcd_placement_warn_of_quorum_risk(stage->config, stage->group, &stage->store);
+    simulation_fill_run_setup(stage, &run);
+    /* Ignore a policy that fails to load, because the simulation reports that error. */
+    if (run.load(run.load_arg, loader_stub_io_interface(), NULL, &stage->site, &policy, NULL) ==
+            BATON_OK &&
+        readiness_is_required_hook_missing(
+            stage->config->hooks_directory, policy, text, sizeof text)) {
+        fprintf(
+            stderr, "%s:%d: warning: %s\n", policy_file(policy), policy_get_definition_line(policy),
+            text);
+    }
+    policy_free(policy);
+}
+
+static enum baton_err run_scenario_batch(struct scenario_batch *sim, struct baton_error *error)
 {
     const struct args *args = sim->args;
-    enum baton_err code = check_reports(args, error);
+    enum baton_err code = reject_report_overwriting_input(args, error);
 
-    code = code != BATON_OK
-               ? code
-               : simulation_open(args->word[0], args->group, args->lua, &sim->stage, error);
+    code =
+        code != BATON_OK
+            ? code
+            : simulation_load_from_config(args->arg[0], args->group, args->lua, &sim->stage, error);
     if (code != BATON_OK) {
         return code;
     }
     sim->json = args->json ? report_json_open() : NULL;
     sim->junit = args->junit != NULL ? report_junit_open() : NULL;
-    sim->html = args->html != NULL ? report_html_open(args->n_words == 2) : NULL;
-    policy_site_warn(sim->stage);
-    code = check_all(sim, error);
-    code = code == BATON_OK ? play_all(sim, error) : code;
+    sim->html = args->html != NULL ? report_html_open(args->n_args == 2) : NULL;
+    simulate_warn_of_config_problems(sim->stage);
+    code = load_scenarios(sim, error);
+    code = code == BATON_OK ? simulate_all_scenarios(sim, error) : code;
     return code == BATON_OK ? write_reports(sim, error) : code;
 }
 
-static void free_all(struct scenario_batch *sim)
+static void free_scenario_batch(struct scenario_batch *sim)
 {
     int i;
 
-    for (i = 0; sim->text != NULL && i < sim->args->n_words - 1; i++) {
+    for (i = 0; sim->text != NULL && i < sim->args->n_args - 1; i++) {
         free(sim->text[i]);
     }
     free(sim->text);
@@ -283,44 +296,36 @@ static void free_all(struct scenario_batch *sim)
     json_decref(sim->json);
     report_junit_free(sim->junit);
     report_html_free(sim->html);
-    simulation_close(sim->stage);
-}
-
-static double clock_seconds(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+    simulation_free(sim->stage);
 }
 
 int command_simulate(const struct args *args)
 {
     struct scenario_batch sim = {.args = args};
     struct baton_error error = {0};
-    double begun = clock_seconds();
-    enum baton_err code = simulate(&sim, &error);
+    int64_t begun_ms = client_now_ms();
+    enum baton_err code = run_scenario_batch(&sim, &error);
 
     if (code != BATON_OK) {
-        free_all(&sim);
+        free_scenario_batch(&sim);
         return print_error(args, BATON_NO, baton_err_name(code), "%s", error.text);
     }
     if (sim.json != NULL) {
-        report_json_print(sim.json);
+        print_json(sim.json);
     } else if (sim.total > 1) {
-        report_text_summary(sim.passed, sim.total);
+        printf("%d of %d scenarios passed\n", sim.passed, sim.total);
     }
     if (fflush(stdout) != 0 || ferror(stdout)) {
-        code = BATON_IO; /* a full disk, say: what was written is not all */
+        code = BATON_IO; /* output is incomplete, e.g. on a full disk */
         baton_fail(&error, code, "the output can't be written: %s", strerror(errno));
     }
-    if (isatty(STDERR_FILENO) == 1) { /* for people only: it is never the same */
-        fprintf(stderr, "took %.2f s\n", clock_seconds() - begun);
+    if (isatty(STDERR_FILENO) == 1) { /* the duration varies, so only a terminal gets it */
+        fprintf(stderr, "took %.2f s\n", (double)(client_now_ms() - begun_ms) / 1000);
     }
-    if (sim.first[0] != '\0') {
-        fprintf(stderr, "baton: %s\n", sim.first);
+    if (sim.first_failure[0] != '\0') {
+        fprintf(stderr, "baton: %s\n", sim.first_failure);
     }
-    free_all(&sim);
+    free_scenario_batch(&sim);
     if (code != BATON_OK) {
         return print_error(NULL, BATON_NO, baton_err_name(code), "%s", error.text);
     }

@@ -1,5 +1,5 @@
-/* baton support: what somebody needs who wants to know why a real Windows server answers otherwise
- * than the model of the tests. */
+/* baton support: writes a redacted report of the preflight commands sent to Windows servers and
+ * their output. It shows where a real server differs from the model that the tests use. */
 #include "base/text.h"
 #include "baton/cli/context.h"
 #include "live/secret.h"
@@ -16,7 +16,7 @@
 #define LEFT_OUT "(left out: the content of a file)"
 
 struct exchange {
-    char *node, *question, *answer; /* `answer` NULL: there is none yet */
+    char *node, *question, *answer; /* a remote command and its output (NULL while it runs) */
     bool confidential;
     world_done_fn *done;
     void *arg;
@@ -29,20 +29,19 @@ struct support {
     struct redact *redact;
 };
 
-/* ---- Listening in ---------------------------------------------------------------------------- */
-
-static void on_exchange_done(void *arg, uint64_t request, const struct world_result *result)
+static void record_windows_command_result(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct exchange *exchange = arg;
 
-    exchange->answer = text_format(
+    exchange->answer = text_format_alloc(
         "%s, after %lld ms\n%s%s%s", result->detail, (long long)(result->latency_us / 1000),
         exchange->confidential ? LEFT_OUT : result->out, result->err_len > 0 ? "\nerrors:\n" : "",
         result->err);
     exchange->done(exchange->arg, request, result);
 }
 
-static uint64_t support_start(
+static uint64_t start_and_log_windows_command(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct support *support =
@@ -56,10 +55,10 @@ static uint64_t support_start(
     for (int i = 0; request->kind == WORLD_EXEC && i < support->context.n_groups; i++) {
         const struct config_group *group = support->context.group[i].config;
 
-        node = node != NULL ? node : config_find_node(group, world_node(request));
+        node = node != NULL ? node : config_find_node(group, world_request_target_node(request));
     }
     if (node == NULL || !config_node_is_windows(node)) {
-        return world_start(live, request, done, arg);
+        return world_start_io_request(live, request, done, arg);
     }
     exchange = calloc(1, sizeof *exchange);
     *exchange = (struct exchange){
@@ -70,12 +69,10 @@ static uint64_t support_start(
     }
     fclose(words);
     LL_APPEND(support->exchanges, exchange);
-    return world_start(live, request, on_exchange_done, exchange);
+    return world_start_io_request(live, request, record_windows_command_result, exchange);
 }
 
-/* ---- The report ------------------------------------------------------------------------------ */
-
-static void learn_names(struct support *support)
+static void collect_names_to_redact(struct support *support)
 {
     struct redact *redact = support->redact;
     const struct exchange *exchange;
@@ -87,52 +84,52 @@ static void learn_names(struct support *support)
         for (int n = 0; n < group->n_nodes; n++) {
             const struct config_node *node = &group->node[n];
 
-            redact_name(redact, "node", node->name);
-            redact_name(redact, "host", node->address);
-            redact_name(redact, "host", node->winrm.host);
-            redact_name(redact, "host", node->ssh.host);
-            redact_name(redact, "account", node->winrm.user);
-            redact_name(redact, "account", node->ssh.user);
+            redact_add_names(redact, "node", node->name);
+            redact_add_names(redact, "host", node->address);
+            redact_add_names(redact, "host", node->winrm.host);
+            redact_add_names(redact, "host", node->ssh.host);
+            redact_add_names(redact, "account", node->winrm.user);
+            redact_add_names(redact, "account", node->ssh.user);
         }
         for (int h = 0; h < group->n_hosts; h++) {
-            redact_name(redact, "host", group->host[h].name);
-            redact_name(redact, "host", group->host[h].address);
-            redact_name(redact, "host", group->host[h].winrm.host);
-            redact_name(redact, "account", group->host[h].winrm.user);
+            redact_add_names(redact, "host", group->host[h].name);
+            redact_add_names(redact, "host", group->host[h].address);
+            redact_add_names(redact, "host", group->host[h].winrm.host);
+            redact_add_names(redact, "account", group->host[h].winrm.user);
         }
-        redact_name(redact, "group", group->name);
-        redact_name(redact, "share", group->share);
-        redact_name(redact, "account", group->share_user);
+        redact_add_names(redact, "group", group->name);
+        redact_add_names(redact, "share", group->share);
+        redact_add_names(redact, "account", group->share_user);
     }
     if (uname(&machine) == 0) {
-        redact_name(redact, "monitor", machine.nodename);
+        redact_add_names(redact, "controller", machine.nodename);
     }
     LL_FOREACH(support->exchanges, exchange)
     {
-        redact_learn(redact, exchange->answer != NULL ? exchange->answer : "");
+        redact_detect_and_add_names(redact, exchange->answer != NULL ? exchange->answer : "");
     }
 }
 
-/* Before names are replaced: a secret may hold one. */
-static void write_blotted(struct support *support, FILE *out, const char *text, bool script)
+/* Writes redacted text. Secrets are masked before names, because a secret may contain a name. */
+static void write_redacted(struct support *support, FILE *out, const char *text, bool script)
 {
     const struct config *config = support->context.config;
     char secret[SECRET_MAX + 1], why[384], *copy = strdup(text);
 
     for (int i = 0; i < config->n_secrets; i++) {
         if (secret_read(config, config->secret[i].name, secret, why, sizeof why)) {
-            secret_blot(copy, strlen(copy), secret);
+            secret_redact(copy, strlen(copy), secret);
         }
     }
     explicit_bzero(secret, sizeof secret);
-    text_mend(copy);
-    text_plain(copy, "\n\t");
+    text_repair_utf8(copy);
+    text_replace_controls(copy, "\n\t");
     redact_write(support->redact, out, copy, script);
     fputs(copy[0] != '\0' && copy[strlen(copy) - 1] == '\n' ? "" : "\n", out);
     free(copy);
 }
 
-static void write_checks(struct support *support, FILE *out, const json_t *result)
+static void write_preflight_results(struct support *support, FILE *out, const json_t *result)
 {
     const json_t *group, *check;
     size_t g, c;
@@ -141,18 +138,19 @@ static void write_checks(struct support *support, FILE *out, const json_t *resul
     {
         json_array_foreach(json_object_get(group, "checks"), c, check)
         {
-            char *line = text_format(
+            char *line = text_format_alloc(
                 "%s: %s", text_at(check, "node")[0] != '\0' ? text_at(check, "node") : "all",
                 text_at(check, "detail"));
 
             fprintf(out, "%-8s%-17s", text_at(check, "outcome"), text_at(check, "name"));
-            write_blotted(support, out, line, false);
+            write_redacted(support, out, line, false);
             free(line);
         }
     }
 }
 
-static char *report_of(struct support *support, const json_t *result, size_t *len, int *count)
+static char *format_support_report(
+    struct support *support, const json_t *result, size_t *len, int *count)
 {
     const struct exchange *exchange;
     struct utsname machine = {0};
@@ -160,18 +158,18 @@ static char *report_of(struct support *support, const json_t *result, size_t *le
     FILE *out = open_memstream(&text, len);
 
     uname(&machine);
-    learn_names(support);
+    collect_names_to_redact(support);
     fprintf(
         out, "== Versions\nbaton %s\n%s %s %s\n%s\n\n== Checks\n", BATON_VERSION, machine.sysname,
         machine.release, machine.machine, curl_version());
-    write_checks(support, out, result);
+    write_preflight_results(support, out, result);
     LL_FOREACH(support->exchanges, exchange)
     {
-        fprintf(out, "\n== Question %d to ", ++*count);
-        write_blotted(support, out, exchange->node, false);
-        write_blotted(support, out, exchange->question, true);
-        fputs("-- Answer: ", out);
-        write_blotted(support, out, exchange->answer != NULL ? exchange->answer : "none", false);
+        fprintf(out, "\n== Command %d to ", ++*count);
+        write_redacted(support, out, exchange->node, false);
+        write_redacted(support, out, exchange->question, true);
+        fputs("-- Result: ", out);
+        write_redacted(support, out, exchange->answer != NULL ? exchange->answer : "none", false);
     }
     fclose(out);
     return text;
@@ -179,22 +177,19 @@ static char *report_of(struct support *support, const json_t *result, size_t *le
 
 static int save_report(const struct args *args, struct support *support, const json_t *result)
 {
-    const char *file = args->word[0];
+    const char *file = args->arg[0];
     int count = 0, code = BATON_DONE;
     size_t len = 0;
-    char *text = report_of(support, result, &len, &count);
-    json_t *said;
+    char *text = format_support_report(support, result, &len, &count);
 
     if (!save_file(file, text, len)) {
         code = print_error(args, BATON_NO, "io", "%s: can't be written: %s", file, strerror(errno));
     } else if (args->json) {
-        said = json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "questions", count);
-        print_json(said);
-        json_decref(said);
+        print_json_and_free(json_pack("{s:b,s:s,s:i}", "ok", 1, "file", file, "questions", count));
     } else {
         printf(
-            "%s has %d questions to Windows servers, and their answers.\n"
-            "Secrets, names and addresses are replaced. Read it before you pass it on.\n",
+            "%s has %d commands sent to Windows servers, and their output.\n"
+            "Secrets, names and addresses are replaced. Read the file before you share it.\n",
             file, count);
     }
     free(text);
@@ -210,12 +205,12 @@ int command_support(const struct args *args)
     int code;
 
     if (context_open(
-            &support.context, args->config, args->n_words > 1 ? args->word[1] : NULL, &error) !=
+            &support.context, args->config, args->n_args > 1 ? args->arg[1] : NULL, &error) !=
         BATON_OK) {
         code = print_error(args, BATON_USAGE, baton_err_name(error.code), "%s", error.text);
     } else {
-        support.context.front.ops.start = support_start;
-        result = preflight_ask(args, &support.context);
+        support.context.front.ops.start = start_and_log_windows_command;
+        result = preflight_run(args, &support.context);
         code = result != NULL ? save_report(args, &support, result) : BATON_NO;
     }
     json_decref(result);

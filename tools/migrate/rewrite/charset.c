@@ -5,14 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 
-/* RFC 3629: no longer than needed, no surrogates, nothing above 10FFFF. */
+const struct charset charset_utf8 = {.kind = CHARSET_UTF8, .name = "UTF-8"};
+
+/* Decodes one character. Rejects overlong forms, surrogates and values over U+10FFFF. */
 static int decode_utf8(const uint8_t *at, size_t left, uint32_t *c)
 {
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
     int len = at[0] < 0x80 ? 1 : at[0] < 0xC2 ? 0 : at[0] < 0xE0 ? 2 : at[0] < 0xF0 ? 3 : 4, i;
 
     if (len == 0 || at[0] > 0xF4) {
-        return CHARSET_WRONG;
+        return CHARSET_INVALID;
     }
     *c = len == 1 ? at[0] : at[0] & (0x7Fu >> len);
     for (i = 1; i < len; i++) {
@@ -20,12 +22,12 @@ static int decode_utf8(const uint8_t *at, size_t left, uint32_t *c)
             return 0;
         }
         if ((at[i] & 0xC0) != 0x80) {
-            return CHARSET_WRONG;
+            return CHARSET_INVALID;
         }
         *c = *c << 6 | (at[i] & 0x3F);
     }
     if (*c < least[len] || (*c >= 0xD800 && *c < 0xE000) || *c > 0x10FFFF) {
-        return CHARSET_WRONG;
+        return CHARSET_INVALID;
     }
     return len;
 }
@@ -42,14 +44,14 @@ static int decode_utf16(const uint8_t *at, size_t left, bool big, uint32_t *c)
         return 2;
     }
     if (*c >= 0xDC00) {
-        return CHARSET_WRONG;
+        return CHARSET_INVALID;
     }
     if (left < 4) {
         return 0;
     }
     low = (uint32_t)(big ? at[2] << 8 | at[3] : at[3] << 8 | at[2]);
     if (low < 0xDC00 || low >= 0xE000) {
-        return CHARSET_WRONG;
+        return CHARSET_INVALID;
     }
     *c = 0x10000 + ((*c & 0x3FF) << 10 | (low & 0x3FF));
     return 4;
@@ -65,9 +67,9 @@ int charset_decode(const struct charset *charset, const uint8_t *at, size_t left
         return decode_utf16(at, left, charset->kind == CHARSET_UTF16BE, c);
     case CHARSET_TABLE:
         *c = at[0] < 0x80 ? at[0] : charset->high[at[0] - 0x80];
-        return *c == 0 && at[0] != 0 ? CHARSET_WRONG : 1;
+        return *c == 0 && at[0] != 0 ? CHARSET_INVALID : 1;
     }
-    return CHARSET_WRONG;
+    return CHARSET_INVALID;
 }
 
 static int encode_utf8(uint32_t c, uint8_t out[4])
@@ -82,7 +84,7 @@ static int encode_utf8(uint32_t c, uint8_t out[4])
     return len;
 }
 
-static int put16(uint32_t c, bool big, uint8_t *out)
+static int write_utf16_unit(uint32_t c, bool big, uint8_t *out)
 {
     out[big ? 0 : 1] = (uint8_t)(c >> 8);
     out[big ? 1 : 0] = (uint8_t)c;
@@ -92,10 +94,11 @@ static int put16(uint32_t c, bool big, uint8_t *out)
 static int encode_utf16(uint32_t c, bool big, uint8_t out[4])
 {
     if (c < 0x10000) {
-        return put16(c, big, out);
+        return write_utf16_unit(c, big, out);
     }
     c -= 0x10000;
-    return put16(0xD800 | c >> 10, big, out) + put16(0xDC00 | (c & 0x3FF), big, out + 2);
+    return write_utf16_unit(0xD800 | c >> 10, big, out) +
+           write_utf16_unit(0xDC00 | (c & 0x3FF), big, out + 2);
 }
 
 int charset_encode(const struct charset *charset, uint32_t c, uint8_t out[4])
@@ -121,7 +124,8 @@ int charset_encode(const struct charset *charset, uint32_t c, uint8_t out[4])
     return c < 0x80 ? 1 : 0;
 }
 
-/* What one byte alone stands for: 0 if nothing, CHARSET_WRONG if it is only a part of something. */
+/* Returns the code point of a single byte: 0 if it is unassigned, CHARSET_INVALID if it is part of
+ * a multibyte sequence. */
 static int32_t decode_byte(iconv_t converter, int byte)
 {
     char in = (char)byte, *from = &in;
@@ -130,14 +134,15 @@ static int32_t decode_byte(iconv_t converter, int byte)
     size_t in_left = 1, out_left = sizeof out;
 
     if (iconv(converter, &from, &in_left, &to, &out_left) == (size_t)-1) {
-        return errno == EILSEQ ? 0 : CHARSET_WRONG;
+        return errno == EILSEQ ? 0 : CHARSET_INVALID;
     }
-    iconv(converter, NULL, NULL, &to, &out_left); /* a letter may be held back for its accent */
-    return out_left == sizeof out - 2 ? out[0] << 8 | out[1] : CHARSET_WRONG;
+    iconv(converter, NULL, NULL, &to, &out_left); /* flush: iconv may await a combining accent */
+    return out_left == sizeof out - 2 ? out[0] << 8 | out[1] : CHARSET_INVALID;
 }
 
-/* False unless libc knows the encoding, and it is ASCII with one byte for each further letter. */
-static bool fill_table(const char *name, struct charset *out)
+/* Fills the table of a single-byte encoding. Returns false if iconv does not know the encoding, or
+ * if it is not a single-byte superset of ASCII. */
+static bool fill_charset_table(const char *name, struct charset *out)
 {
     iconv_t converter = iconv_open("UTF-16BE", name);
     bool fits = true;
@@ -166,16 +171,16 @@ bool charset_find(const char *name, struct charset *out)
         name = strcasecmp(same[i][0], name) == 0 ? same[i][1] : name;
     }
     if (strcasecmp(name, "utf-8") == 0 || strcasecmp(name, "utf8") == 0) {
-        *out = (struct charset){.kind = CHARSET_UTF8, .name = "UTF-8"};
+        *out = charset_utf8;
         return true;
     }
     *out = (struct charset){.kind = CHARSET_TABLE};
     snprintf(out->name, sizeof out->name, "%s", name);
-    /* No name is the locale's encoding to iconv, and a slash begins its options. */
-    return name[0] != '\0' && strchr(name, '/') == NULL && fill_table(name, out);
+    /* To iconv, an empty name means the locale's encoding, and a slash starts options. */
+    return name[0] != '\0' && strchr(name, '/') == NULL && fill_charset_table(name, out);
 }
 
-int64_t charset_lines(const struct charset *charset, const uint8_t *at, size_t len)
+int64_t charset_count_newlines(const struct charset *charset, const uint8_t *at, size_t len)
 {
     bool wide = charset->kind == CHARSET_UTF16LE || charset->kind == CHARSET_UTF16BE;
     int64_t lines = 0;

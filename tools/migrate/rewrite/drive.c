@@ -1,7 +1,7 @@
-/* Whole paths in what goes out as it came, up to what no name on Windows may hold, or what is
- * between two paths. With a drive letter: a letter that a path may begin with, a colon and a slash.
- * Of Linux: a value that begins with a slash, as "in/out" and "https://…" have one in the middle,
- * too. */
+/* Detects absolute paths in the text that is not replaced. A path ends at a list separator, or
+ * at a character that Windows forbids in names. A Windows path starts with a drive letter, a
+ * colon and a slash. A Linux path must start its value, because "in/out" and "https://…" contain
+ * slashes too. */
 #include "internal.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@ static bool is_letter(uint32_t c)
     return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
 }
 
-static bool goes_on(const struct drive *drive, uint32_t c)
+static bool can_char_extend_path(const struct drive *drive, uint32_t c)
 {
     if (drive->n < 3 && drive->path[0] != '/') {
         return drive->n == 1 ? c == ':' : c == '/' || c == '\\';
@@ -19,36 +19,36 @@ static bool goes_on(const struct drive *drive, uint32_t c)
     return c >= 0x20 && (c >= 0x80 || strchr("\"<>|?*:;,", (int)c) == NULL);
 }
 
-static void drive_add(struct drive *drive, uint32_t c)
+static void append_path_char(struct drive *drive, uint32_t c)
 {
-    static const struct charset utf8 = {.kind = CHARSET_UTF8};
     uint8_t bytes[4];
-    size_t len = (size_t)charset_encode(&utf8, c, bytes);
+    size_t len = (size_t)charset_encode(&charset_utf8, c, bytes);
 
     drive->n++;
-    if (drive->len + len < sizeof drive->path) { /* a longer one is cut */
+    if (drive->len + len < sizeof drive->path) { /* a longer path is truncated */
         memcpy(drive->path + drive->len, bytes, len);
         drive->len += len;
     }
 }
 
-void drive_char(struct rewrite *rewrite, uint32_t before, uint32_t c)
+void path_detector_feed_char(struct rewrite *rewrite, uint32_t before, uint32_t c)
 {
     struct drive *drive = &rewrite->drive;
 
-    if (drive->tell == NULL) {
+    if (drive->on_path == NULL) {
         return;
     }
-    if (drive->n > 0 && !goes_on(drive, c)) {
-        drive_end(rewrite);
+    if (drive->n > 0 && !can_char_extend_path(drive, c)) {
+        path_detector_report_path(rewrite);
     }
-    if (drive->n > 0 || (drive->linux_paths ? c == '/' && before == 0
-                                            : is_letter(c) && prefix_may_begin(before, c))) {
-        drive_add(drive, c);
+    if (drive->n > 0 ||
+        (drive->linux_paths ? c == '/' && before == 0
+                            : is_letter(c) && prefix_can_start_after_char(before, c))) {
+        append_path_char(drive, c);
     }
 }
 
-void drive_end(struct rewrite *rewrite)
+void path_detector_report_path(struct rewrite *rewrite)
 {
     struct drive *drive = &rewrite->drive;
 
@@ -57,21 +57,21 @@ void drive_end(struct rewrite *rewrite)
     }
     drive->path[drive->len] = '\0';
     if (drive->n >= (drive->linux_paths ? 2 : 3)) {
-        drive->tell(drive->arg, drive->path);
+        drive->on_path(drive->arg, drive->path);
     }
-    drive_drop(rewrite);
+    path_detector_discard_path(rewrite);
 }
 
-void drive_drop(struct rewrite *rewrite)
+void path_detector_discard_path(struct rewrite *rewrite)
 {
     rewrite->drive.n = 0;
     rewrite->drive.len = 0;
 }
 
-void rewrite_tell_drives(
-    struct rewrite *rewrite, bool linux_paths, rewrite_drive_fn *tell, void *arg)
+void rewrite_set_unmatched_path_callback(
+    struct rewrite *rewrite, bool linux_paths, rewrite_drive_fn *on_path, void *arg)
 {
     rewrite->drive.linux_paths = linux_paths;
-    rewrite->drive.tell = tell;
+    rewrite->drive.on_path = on_path;
     rewrite->drive.arg = arg;
 }

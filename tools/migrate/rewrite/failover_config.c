@@ -1,5 +1,5 @@
-/* failoverConfig.xml: three settings, found by local name at any depth. The file is gone through by
- * the rewriter, with no rules, which knows what is well-formed; it tells where elements are. */
+/* Reads and edits three settings of failoverConfig.xml, found by local name at any depth. The
+ * rewriter, run without rules, checks that the file is well-formed and reports element offsets. */
 #include "internal.h"
 
 #include <stdio.h>
@@ -8,16 +8,16 @@
 
 #define SETTINGS       3
 #define NAME_MAX_BYTES 256
-#define ROOT_MAX_BYTES 200 /* its prefix stands before the names of what is added */
+#define ROOT_MAX_BYTES 200 /* root name limit; added elements reuse its namespace prefix */
 
 static const char *const names[SETTINGS] = {
     "SharedSystemFilesPath", "FailoverIPAddress", "IsEnabled"};
 
-struct place {         /* of a setting in the file */
-    bool there, plain; /* plain: nothing but text in it */
+struct place {           /* location of a setting in the file */
+    bool present, plain; /* the XML element exists; it contains only text */
     int line;
-    int64_t content, slash, end; /* slash: of an empty element, else -1 */
-    char name[NAME_MAX_BYTES];   /* with its prefix */
+    int64_t content, slash, end; /* file offsets of its text, of "/>" (or -1), of its end tag */
+    char name[NAME_MAX_BYTES];   /* element name with namespace prefix */
 };
 
 struct scan {
@@ -26,21 +26,22 @@ struct scan {
     size_t len;
     struct place place[SETTINGS];
     int depth;
-    int inside[DEPTH_MAX + 1]; /* which setting is open at that depth, or -1 */
+    int inside[DEPTH_MAX + 1]; /* per XML nesting depth: index of the open setting, or -1 */
     char root[NAME_MAX_BYTES];
     int64_t root_slash, root_end, root_content;
-    int again; /* the setting that is there twice; -1: none is */
-    int again_line;
+    int duplicate; /* index of a duplicate setting, or -1 */
+    int duplicate_line;
 };
 
-/* ---- Where they are ---------------------------------------------------------------------- */
+/* ---- Locating the settings --------------------------------------------------------------- */
 
-static int line_of(const struct scan *scan, int64_t at)
+static int get_line_number(const struct scan *scan, int64_t at)
 {
-    return 1 + (int)charset_lines(&scan->rewrite->charset, (const uint8_t *)scan->text, (size_t)at);
+    return 1 + (int)charset_count_newlines(
+                   &scan->rewrite->charset, (const uint8_t *)scan->text, (size_t)at);
 }
 
-static int setting_of(const char *name)
+static int find_setting_index(const char *name)
 {
     const char *colon = strchr(name, ':');
     int i;
@@ -53,14 +54,23 @@ static int setting_of(const char *name)
     return -1;
 }
 
-static void on_open(void *arg, const char *name, int64_t content, int64_t slash)
+/* Records that the open setting, if any, contains an element, a comment or CDATA. */
+static void mark_setting_contains_markup(void *arg)
 {
     struct scan *scan = arg;
-    int which = setting_of(name), around = scan->depth > 0 ? scan->inside[scan->depth] : -1;
+    int around = scan->depth > 0 ? scan->inside[scan->depth] : -1;
 
     if (around >= 0) {
         scan->place[around].plain = false;
     }
+}
+
+static void on_element_open(void *arg, const char *name, int64_t content, int64_t slash)
+{
+    struct scan *scan = arg;
+    int which = find_setting_index(name);
+
+    mark_setting_contains_markup(scan);
     if (scan->depth == 0) {
         snprintf(scan->root, sizeof scan->root, "%s", name);
         scan->root_slash = slash;
@@ -70,20 +80,20 @@ static void on_open(void *arg, const char *name, int64_t content, int64_t slash)
     if (which < 0) {
         return;
     }
-    if (scan->place[which].there) {
-        scan->again = which;
-        scan->again_line = line_of(scan, content);
+    if (scan->place[which].present) {
+        scan->duplicate = which;
+        scan->duplicate_line = get_line_number(scan, content);
         return;
     }
-    scan->place[which] = (struct place){.there = true,
+    scan->place[which] = (struct place){.present = true,
                                         .plain = true,
-                                        .line = line_of(scan, content),
+                                        .line = get_line_number(scan, content),
                                         .content = content,
                                         .slash = slash};
     snprintf(scan->place[which].name, sizeof scan->place[which].name, "%s", name);
 }
 
-static void on_close(void *arg, int64_t at)
+static void on_element_close(void *arg, int64_t at)
 {
     struct scan *scan = arg;
     int which = scan->inside[scan->depth--];
@@ -96,17 +106,7 @@ static void on_close(void *arg, int64_t at)
     }
 }
 
-static void on_other(void *arg)
-{
-    struct scan *scan = arg;
-    int around = scan->depth > 0 ? scan->inside[scan->depth] : -1;
-
-    if (around >= 0) {
-        scan->place[around].plain = false;
-    }
-}
-
-static bool nowhere(void *arg, const char *bytes, size_t len)
+static bool discard_output(void *arg, const char *bytes, size_t len)
 {
     (void)arg;
     (void)bytes;
@@ -114,15 +114,17 @@ static bool nowhere(void *arg, const char *bytes, size_t len)
     return true;
 }
 
-/* scan->rewrite is the caller's to free, also where it fails. */
-static enum baton_err failover_file_find(struct scan *scan, struct baton_error *error)
+/* Locates the settings in the file. The caller frees scan->rewrite, also after an error. */
+static enum baton_err locate_settings(struct scan *scan, struct baton_error *error)
 {
-    struct xml_watch watch = {on_open, on_close, on_other, scan};
+    struct xml_watch watch = {
+        on_element_open, on_element_close, mark_setting_contains_markup, scan};
     struct rewrite_count count;
-    enum baton_err err = rewrite_new(NULL, 0, REWRITE_XML, nowhere, NULL, &scan->rewrite, error);
+    enum baton_err err =
+        rewrite_new(NULL, 0, REWRITE_XML, discard_output, NULL, &scan->rewrite, error);
     int i;
 
-    scan->again = -1;
+    scan->duplicate = -1;
     if (err == BATON_OK) {
         scan->rewrite->xml.watch = &watch;
         err = rewrite_feed(scan->rewrite, scan->text, scan->len, error);
@@ -130,49 +132,26 @@ static enum baton_err failover_file_find(struct scan *scan, struct baton_error *
     if (err == BATON_OK) {
         err = rewrite_end(scan->rewrite, &count, error);
     }
-    if (err == BATON_OK && scan->again >= 0) {
+    if (err == BATON_OK && scan->duplicate >= 0) {
         err = baton_fail(
-            error, BATON_INVALID, "line %d: <%s> is there twice, also in line %d", scan->again_line,
-            names[scan->again], scan->place[scan->again].line);
+            error, BATON_INVALID, "line %d: <%s> appears twice, also in line %d",
+            scan->duplicate_line, names[scan->duplicate], scan->place[scan->duplicate].line);
     }
     for (i = 0; err == BATON_OK && i < SETTINGS; i++) {
-        if (scan->place[i].there && !scan->place[i].plain) {
+        if (scan->place[i].present && !scan->place[i].plain) {
             err = baton_fail(
-                error, BATON_INVALID, "line %d: <%s> holds more than text", scan->place[i].line,
+                error, BATON_INVALID, "line %d: <%s> must contain only text", scan->place[i].line,
                 names[i]);
         }
     }
     return err;
 }
 
-/* ---- What they say ----------------------------------------------------------------------- */
+/* ---- Reading the settings ---------------------------------------------------------------- */
 
-/* A reference that is known to be good: its character. */
-static uint32_t meant(const char *name)
+/* Returns an element's text as UTF-8, trimmed and with references decoded. The caller frees it. */
+static char *get_element_text(const struct scan *scan, const struct place *place)
 {
-    static const struct {
-        const char *name;
-        uint32_t c;
-    } five[] = {{"amp;", '&'}, {"lt;", '<'}, {"gt;", '>'}, {"quot;", '"'}, {"apos;", '\''}};
-    size_t i;
-
-    for (i = 0; i < sizeof five / sizeof five[0]; i++) {
-        if (strncmp(name, five[i].name, strlen(five[i].name)) == 0) {
-            return five[i].c;
-        }
-    }
-    return (uint32_t)strtoul(name + (name[1] == 'x' ? 2 : 1), NULL, name[1] == 'x' ? 16 : 10);
-}
-
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-/* The content as UTF-8 without references and without the blanks around it. */
-static char *content_of(const struct scan *scan, const struct place *place)
-{
-    static const struct charset utf8 = {.kind = CHARSET_UTF8};
     size_t len = place->slash >= 0 ? 0 : (size_t)(place->end - place->content), at = 0, n = 0, i;
     const uint8_t *from = (const uint8_t *)scan->text + place->content;
     char *plain = malloc(2 * len + 5), *out = plain;
@@ -182,19 +161,22 @@ static char *content_of(const struct scan *scan, const struct place *place)
     while (at < len &&
            (used = charset_decode(&scan->rewrite->charset, from + at, len - at, &c)) > 0) {
         at += (size_t)used;
-        n += (size_t)charset_encode(&utf8, c, (uint8_t *)plain + n);
+        n += (size_t)charset_encode(&charset_utf8, c, (uint8_t *)plain + n);
     }
     plain[n] = '\0';
     for (i = 0, at = 0; i < n; at++) {
         if (plain[i] == '&') {
-            c = meant(plain + i + 1);
-            i += strcspn(plain + i, ";") + 1;
-            at += (size_t)charset_encode(&utf8, c, (uint8_t *)out + at) - 1;
+            size_t end = i + strcspn(plain + i, ";");
+
+            plain[end] = '\0';
+            c = xml_decode_reference(plain + i + 1);
+            i = end + 1;
+            at += (size_t)charset_encode(&charset_utf8, c, (uint8_t *)out + at) - 1;
         } else {
             out[at] = plain[i++];
         }
     }
-    while (at > 0 && is_blank(out[at - 1])) {
+    while (at > 0 && is_blank((uint8_t)out[at - 1])) {
         at--;
     }
     out[at] = '\0';
@@ -203,7 +185,7 @@ static char *content_of(const struct scan *scan, const struct place *place)
     return out;
 }
 
-static int truth(const char *text)
+static int parse_true_false(const char *text)
 {
     return strcasecmp(text, "true") == 0 ? 1 : strcasecmp(text, "false") == 0 ? 0 : -1;
 }
@@ -216,11 +198,11 @@ static enum baton_err read_settings(
     int i;
 
     for (i = 0; i < SETTINGS; i++) {
-        value[i] = scan->place[i].there ? content_of(scan, &scan->place[i]) : NULL;
+        value[i] = scan->place[i].present ? get_element_text(scan, &scan->place[i]) : NULL;
     }
     out->shared_system_files_path = value[0];
     out->failover_ip_address = value[1];
-    out->is_enabled = value[2] != NULL ? truth(value[2]) : -1;
+    out->is_enabled = value[2] != NULL ? parse_true_false(value[2]) : -1;
     if (value[2] != NULL && value[2][0] != '\0' && out->is_enabled < 0) {
         err = baton_fail(
             error, BATON_INVALID, "line %d: <IsEnabled> is \"%.40s\", and neither True nor False",
@@ -239,7 +221,7 @@ enum baton_err failover_config_read(
     *out = (struct failover_settings){.is_enabled = -1};
     scan->text = text;
     scan->len = len;
-    err = failover_file_find(scan, error);
+    err = locate_settings(scan, error);
     if (err == BATON_OK) {
         err = read_settings(scan, out, error);
     }
@@ -258,84 +240,87 @@ void failover_config_fini(struct failover_settings *settings)
     *settings = (struct failover_settings){.is_enabled = -1};
 }
 
-/* ---- What they are to say ---------------------------------------------------------------- */
+/* ---- Changing the settings --------------------------------------------------------------- */
 
-struct growing {
+struct byte_buffer {
     char *bytes;
-    size_t len, size;
+    size_t len;
 };
 
-static void failover_file_grow(struct growing *all, const char *bytes, size_t len)
+static void append_bytes(struct byte_buffer *all, const void *bytes, size_t len)
 {
-    if (all->len + len + 1 > all->size) {
-        all->size = 2 * (all->len + len + 1);
-        all->bytes = realloc(all->bytes, all->size);
-    }
+    all->bytes = realloc(all->bytes, all->len + len + 1);
     memcpy(all->bytes + all->len, bytes, len);
     all->len += len;
+    all->bytes[all->len] = '\0';
 }
 
-/* Text of ASCII, or a value, in the file's encoding. False: that has no such character. */
-static bool failover_file_put(struct scan *scan, struct growing *all, const char *text, bool value)
+/* Appends ASCII markup, or an escaped `value`, in the file's encoding. Returns false if the
+ * encoding lacks one of the characters. */
+static bool append_in_file_encoding(
+    struct scan *scan, struct byte_buffer *all, const char *text, bool value)
 {
     uint8_t bytes[4];
 
     while (*text != '\0') {
-        uint32_t c = rewrite_utf8(&text);
+        uint32_t c = rewrite_decode_utf8(&text);
         const char *word = !value ? NULL : c == '&' ? "&amp;" : c == '<' ? "&lt;" : NULL;
         int len;
 
         if (word != NULL) {
-            failover_file_put(scan, all, word, false);
+            append_in_file_encoding(scan, all, word, false);
             continue;
         }
         len = charset_encode(&scan->rewrite->charset, c, bytes);
         if (len == 0) {
             return false;
         }
-        failover_file_grow(all, (const char *)bytes, (size_t)len);
+        append_bytes(all, bytes, (size_t)len);
     }
     return true;
 }
 
-static void failover_file_copy(struct scan *scan, struct growing *all, int64_t *from, int64_t to)
+static void copy_input_up_to_offset(
+    struct scan *scan, struct byte_buffer *all, int64_t *from, int64_t to)
 {
-    failover_file_grow(all, scan->text + *from, (size_t)(to - *from));
+    append_bytes(all, scan->text + *from, (size_t)(to - *from));
     *from = to;
 }
 
-static bool is_same(const struct scan *scan, int which, const char *wanted)
+static bool setting_equals_value(const struct scan *scan, int which, const char *wanted)
 {
-    char *now = content_of(scan, &scan->place[which]);
-    bool same = which == 2 ? truth(now) == truth(wanted) : strcmp(now, wanted) == 0;
+    char *now = get_element_text(scan, &scan->place[which]);
+    bool same =
+        which == 2 ? parse_true_false(now) == parse_true_false(wanted) : strcmp(now, wanted) == 0;
 
     free(now);
     return same;
 }
 
-static bool replace(
-    struct scan *scan, struct growing *all, int64_t *from, int which, const char *to)
+static bool replace_setting(
+    struct scan *scan, struct byte_buffer *all, int64_t *from, int which, const char *to)
 {
     const struct place *place = &scan->place[which];
 
-    if (is_same(scan, which, to)) {
+    if (setting_equals_value(scan, which, to)) {
         return true;
     }
     if (place->slash < 0) {
-        failover_file_copy(scan, all, from, place->content);
+        copy_input_up_to_offset(scan, all, from, place->content);
         *from = place->end;
-        return failover_file_put(scan, all, to, true);
+        return append_in_file_encoding(scan, all, to, true);
     }
-    failover_file_copy(scan, all, from, place->slash);
+    copy_input_up_to_offset(scan, all, from, place->slash);
     *from = place->content;
-    return failover_file_put(scan, all, ">", false) && failover_file_put(scan, all, to, true) &&
-           failover_file_put(scan, all, "</", false) &&
-           failover_file_put(scan, all, place->name, false) &&
-           failover_file_put(scan, all, ">", false);
+    return append_in_file_encoding(scan, all, ">", false) &&
+           append_in_file_encoding(scan, all, to, true) &&
+           append_in_file_encoding(scan, all, "</", false) &&
+           append_in_file_encoding(scan, all, place->name, false) &&
+           append_in_file_encoding(scan, all, ">", false);
 }
 
-/* Line ends of the file: those of its first line. */
-static const char *line_end(const struct scan *scan)
+/* Returns the line ending of the file's first line. */
+static const char *detect_line_ending(const struct scan *scan)
 {
     size_t i;
     char before = 0;
@@ -344,55 +329,58 @@ static const char *line_end(const struct scan *scan)
         if (scan->text[i] == '\n') {
             return before == '\r' ? "\r\n" : "\n";
         }
-        if (scan->text[i] != '\0') { /* in UTF-16 each other byte is */
+        if (scan->text[i] != '\0') { /* skip the zero bytes of UTF-16 */
             before = scan->text[i];
         }
     }
     return "\n";
 }
 
-static bool add_missing(
-    struct scan *scan, struct growing *all, int64_t *from, const char *const wanted[SETTINGS])
+static bool add_missing_settings(
+    struct scan *scan, struct byte_buffer *all, int64_t *from, const char *const wanted[SETTINGS])
 {
-    const char *colon = strchr(scan->root, ':'), *end = line_end(scan);
+    const char *colon = strchr(scan->root, ':'), *end = detect_line_ending(scan);
     char tag[NAME_MAX_BYTES * 2];
     bool empty = scan->root_slash >= 0, any = false, ok;
     int i;
 
     for (i = 0; i < SETTINGS; i++) {
-        any = any || (wanted[i] != NULL && !scan->place[i].there);
+        any = any || (wanted[i] != NULL && !scan->place[i].present);
     }
     if (!any) {
         return true;
     }
-    failover_file_copy(scan, all, from, empty ? scan->root_slash : scan->root_end);
-    ok = !empty ||
-         (failover_file_put(scan, all, ">", false) && failover_file_put(scan, all, end, false));
+    copy_input_up_to_offset(scan, all, from, empty ? scan->root_slash : scan->root_end);
+    ok = !empty || (append_in_file_encoding(scan, all, ">", false) &&
+                    append_in_file_encoding(scan, all, end, false));
     for (i = 0; i < SETTINGS && ok; i++) {
-        if (wanted[i] == NULL || scan->place[i].there) {
+        if (wanted[i] == NULL || scan->place[i].present) {
             continue;
         }
         snprintf(
             tag, sizeof tag, "%.*s%s", colon != NULL ? (int)(colon + 1 - scan->root) : 0,
             scan->root, names[i]);
-        ok = failover_file_put(scan, all, "  <", false) &&
-             failover_file_put(scan, all, tag, false) && failover_file_put(scan, all, ">", false) &&
-             failover_file_put(scan, all, wanted[i], true) &&
-             failover_file_put(scan, all, "</", false) &&
-             failover_file_put(scan, all, tag, false) && failover_file_put(scan, all, ">", false) &&
-             failover_file_put(scan, all, end, false);
+        ok = append_in_file_encoding(scan, all, "  <", false) &&
+             append_in_file_encoding(scan, all, tag, false) &&
+             append_in_file_encoding(scan, all, ">", false) &&
+             append_in_file_encoding(scan, all, wanted[i], true) &&
+             append_in_file_encoding(scan, all, "</", false) &&
+             append_in_file_encoding(scan, all, tag, false) &&
+             append_in_file_encoding(scan, all, ">", false) &&
+             append_in_file_encoding(scan, all, end, false);
     }
     if (ok && empty) {
-        ok = failover_file_put(scan, all, "</", false) &&
-             failover_file_put(scan, all, scan->root, false) &&
-             failover_file_put(scan, all, ">", false);
+        ok = append_in_file_encoding(scan, all, "</", false) &&
+             append_in_file_encoding(scan, all, scan->root, false) &&
+             append_in_file_encoding(scan, all, ">", false);
         *from = scan->root_content;
     }
     return ok;
 }
 
-/* In the order in which they stand. */
-static bool edit(struct scan *scan, struct growing *all, const char *const wanted[SETTINGS])
+/* Builds the new file: replaces the settings in file order, then adds the missing ones. */
+static bool write_xml_with_new_settings(
+    struct scan *scan, struct byte_buffer *all, const char *const wanted[SETTINGS])
 {
     bool done[SETTINGS] = {false}, ok = true;
     int64_t from = 0;
@@ -402,40 +390,29 @@ static bool edit(struct scan *scan, struct growing *all, const char *const wante
         int first = -1;
 
         for (i = 0; i < SETTINGS; i++) {
-            if (scan->place[i].there && !done[i] &&
+            if (scan->place[i].present && !done[i] &&
                 (first < 0 || scan->place[i].content < scan->place[first].content)) {
                 first = i;
             }
         }
         if (first >= 0) {
             done[first] = true;
-            ok = wanted[first] == NULL || replace(scan, all, &from, first, wanted[first]);
+            ok = wanted[first] == NULL || replace_setting(scan, all, &from, first, wanted[first]);
         }
     }
-    ok = ok && add_missing(scan, all, &from, wanted);
-    failover_file_copy(scan, all, &from, (int64_t)scan->len);
+    ok = ok && add_missing_settings(scan, all, &from, wanted);
+    copy_input_up_to_offset(scan, all, &from, (int64_t)scan->len);
     return ok;
 }
 
-/* What is not UTF-8, or no character of XML, would spoil the file. */
-static enum baton_err check_wanted(const char *const wanted[SETTINGS], struct baton_error *error)
+/* Rejects values with invalid UTF-8 or control characters, which would corrupt the file. */
+static enum baton_err check_values_are_printable(
+    const char *const wanted[SETTINGS], struct baton_error *error)
 {
-    static const struct charset utf8 = {.kind = CHARSET_UTF8};
-    int i, len;
-
-    for (i = 0; i < SETTINGS; i++) {
-        const char *at = wanted[i] != NULL ? wanted[i] : "";
-        size_t left = strlen(at);
-
-        for (; left > 0; at += len, left -= (size_t)len) {
-            uint32_t c = 0;
-
-            len = charset_decode(&utf8, (const uint8_t *)at, left, &c);
-            if (len <= 0 || c < 0x20) {
-                return baton_fail(
-                    error, BATON_INVALID, "<%s> can't be set: the value is not valid UTF-8",
-                    names[i]);
-            }
+    for (int i = 0; i < SETTINGS; i++) {
+        if (wanted[i] != NULL && !rewrite_is_printable_utf8(wanted[i])) {
+            return baton_fail(
+                error, BATON_INVALID, "<%s> can't be set: the value is not valid UTF-8", names[i]);
         }
     }
     return BATON_OK;
@@ -455,24 +432,25 @@ enum baton_err failover_config_edit(
                                    : "False"};
     struct scan *scan = calloc(1, sizeof *scan);
     struct failover_settings now = {.is_enabled = -1};
-    struct growing all = {0};
-    enum baton_err err = check_wanted(wanted, error);
+    struct byte_buffer edited = {0};
+    enum baton_err err = check_values_are_printable(wanted, error);
 
     scan->text = len > 0 ? text : new_file;
     scan->len = len > 0 ? len : sizeof new_file - 1;
     if (err == BATON_OK) {
-        err = failover_file_find(scan, error);
+        err = locate_settings(scan, error);
     }
     if (err == BATON_OK) {
         err = read_settings(scan, &now, error);
         failover_config_fini(&now);
     }
-    if (err == BATON_OK && (setting_of(scan->root) >= 0 || strlen(scan->root) > ROOT_MAX_BYTES)) {
+    if (err == BATON_OK &&
+        (find_setting_index(scan->root) >= 0 || strlen(scan->root) > ROOT_MAX_BYTES)) {
         err = baton_fail(
-            error, BATON_INVALID, "its root element is <%.60s>, which can't hold the settings",
+            error, BATON_INVALID, "the root element <%.60s> can't hold the failover settings",
             scan->root);
     }
-    if (err == BATON_OK && !edit(scan, &all, wanted)) {
+    if (err == BATON_OK && !write_xml_with_new_settings(scan, &edited, wanted)) {
         err = baton_fail(
             error, BATON_INVALID, "the new value can't be written in the file's encoding, %s",
             scan->rewrite->charset.name);
@@ -480,11 +458,10 @@ enum baton_err failover_config_edit(
     rewrite_free(scan->rewrite);
     free(scan);
     if (err != BATON_OK) {
-        free(all.bytes);
+        free(edited.bytes);
         return err;
     }
-    all.bytes[all.len] = '\0';
-    *out = all.bytes;
-    *out_len = all.len;
+    *out = edited.bytes;
+    *out_len = edited.len;
     return BATON_OK;
 }

@@ -1,5 +1,5 @@
-/* Letters without regard to case: what file systems that ignore it take for the same. Made from the
- * simple upper case of Unicode, the BMP; a run is of one distance, at each letter or each other. */
+/* Case folding as in case-insensitive file systems, from Unicode's simple upper-case mapping of the
+ * BMP. Each run maps every letter, or every second letter, of a range by the same distance. */
 #include "internal.h"
 
 static const struct run {
@@ -70,7 +70,7 @@ static const struct run {
     {0xAB53, 0xAB53, 1, -928},  {0xAB70, 0xABBF, 1, -38864}, {0xFF41, 0xFF5A, 1, -32},
 };
 
-uint32_t fold(uint32_t c)
+uint32_t fold_case(uint32_t c)
 {
     size_t low = 0, high = sizeof runs / sizeof runs[0];
 

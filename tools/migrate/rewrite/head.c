@@ -1,11 +1,11 @@
-/* Encoding and format, by how a file begins. */
+/* Detects the encoding and the format of a file from its first bytes. */
 #include "internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* The value of encoding="…" in an XML declaration. */
-static bool named_encoding(const char *declaration, char *name, size_t size)
+/* Extracts the value of encoding="…" from an XML declaration. Returns false if there is none. */
+static bool parse_declared_encoding(const char *declaration, char *name, size_t size)
 {
     const char *at = strstr(declaration, "encoding");
     size_t len;
@@ -24,33 +24,35 @@ static bool named_encoding(const char *declaration, char *name, size_t size)
     return len > 0;
 }
 
-static bool read_declaration(struct rewrite *rewrite, char *text)
+static bool set_charset_from_xml_declaration(struct rewrite *rewrite, char *text)
 {
     char name[64], *end = strstr(text, "?>");
     struct charset found;
 
     if (end != NULL) {
-        *end = '\0'; /* an attribute behind it may be called encoding, too */
+        *end = '\0'; /* ignore "encoding" attributes of later elements */
     }
     rewrite->xml.declared = true;
-    if (!named_encoding(text, name, sizeof name)) {
+    if (!parse_declared_encoding(text, name, sizeof name)) {
         return true;
     }
     if (strncasecmp(name, "utf-16", 6) == 0 || strcasecmp(name, "ucs-2") == 0) {
         return rewrite_fail(
-            rewrite, "it says that it is %s, and it is not: save it again in the encoding it names",
+            rewrite,
+            "the file declares the encoding %s, but uses another: save it in the declared encoding",
             name);
     }
     if (!charset_find(name, &found)) {
         return rewrite_fail(
-            rewrite, "its encoding, %s, can't be kept byte for byte: save it as UTF-8", name);
+            rewrite, "the file's encoding, %s, can't be kept byte for byte: save it as UTF-8",
+            name);
     }
     rewrite->charset = found;
     return true;
 }
 
-/* By a byte order mark. Its length; 0: there is none. */
-static size_t read_mark(struct rewrite *rewrite)
+/* Sets the encoding from a byte order mark. Returns the mark's length, or 0 if there is none. */
+static size_t read_byte_order_mark(struct rewrite *rewrite)
 {
     const uint8_t *head = rewrite->head;
 
@@ -68,8 +70,10 @@ static size_t read_mark(struct rewrite *rewrite)
     return 0;
 }
 
-/* The head as text of ASCII, for what is sought in it. `*blanks`: those that it begins with. */
-static void head_text(const struct rewrite *rewrite, size_t mark, char *text, size_t *blanks)
+/* Converts the first bytes of the file to ASCII, for searching. `*blanks` receives the length of
+ * the leading white space. */
+static void convert_file_start_to_ascii(
+    const struct rewrite *rewrite, size_t mark, char *text, size_t *blanks)
 {
     size_t at = mark, n = 0;
     uint32_t c;
@@ -85,28 +89,28 @@ static void head_text(const struct rewrite *rewrite, size_t mark, char *text, si
     *blanks = strspn(text, " \t\r\n");
 }
 
-bool head_decide(struct rewrite *rewrite, bool ended, bool *more)
+bool head_detect_format(struct rewrite *rewrite, bool ended, bool *more)
 {
     bool full = ended || rewrite->n_head == HEAD_MAX, declared;
     char text[HEAD_MAX + 1] = "";
     size_t mark, blanks;
 
     *more = false;
-    rewrite->charset = (struct charset){.kind = CHARSET_UTF8, .name = "UTF-8"};
+    rewrite->charset = charset_utf8;
     if (rewrite->n_head < 4 && !full) {
         *more = true;
         return false;
     }
-    mark = read_mark(rewrite);
+    mark = read_byte_order_mark(rewrite);
     if (mark == 0 && rewrite->n_head >= 2 && (rewrite->head[0] == 0 || rewrite->head[1] == 0)) {
-        return rewrite_fail(rewrite, "it looks like UTF-16 without a byte order mark");
+        return rewrite_fail(rewrite, "the file looks like UTF-16 without a byte order mark");
     }
-    head_text(rewrite, mark, text, &blanks);
+    convert_file_start_to_ascii(rewrite, mark, text, &blanks);
     declared = rewrite->format != REWRITE_JSON && strncmp(text, "<?xml", 5) == 0 &&
                strchr(" \t\r\n", text[5]) != NULL;
     if (!full && strncmp(text, "<?xml ", strlen(text) < 5 ? strlen(text) : 5) == 0 &&
         strlen(text) < 6) {
-        *more = true; /* perhaps a declaration */
+        *more = true; /* the text may be the start of an XML declaration */
         return false;
     }
     if (!full && (text[blanks] == '\0' || (declared && strstr(text, "?>") == NULL))) {
@@ -117,9 +121,9 @@ bool head_decide(struct rewrite *rewrite, bool ended, bool *more)
         rewrite->format = text[blanks] == '<' ? REWRITE_XML : REWRITE_JSON;
     }
     if (text[blanks] == '\0' && ended) {
-        return rewrite_fail(rewrite, "it is empty");
+        return rewrite_fail(rewrite, "the file is empty");
     }
     rewrite->decided = true;
     rewrite->xml.declared = declared;
-    return mark > 0 || !declared || read_declaration(rewrite, text);
+    return mark > 0 || !declared || set_charset_from_xml_declaration(rewrite, text);
 }

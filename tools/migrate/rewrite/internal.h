@@ -1,6 +1,6 @@
-/* The inside of the rewriter. rewrite.c takes pieces apart into characters and gives them to xml.c
- * or json.c, which know what is a value and hand its characters to prefix.c; that replaces
- * prefixes. What is not a value, or not replaced, goes out as the bytes that came in. */
+/* Internals of the path rewriter. rewrite.c decodes input chunks into characters and passes them to
+ * xml.c or json.c. Those pass the characters of values to prefix.c, which replaces path prefixes.
+ * All other input is copied to the output byte for byte. */
 #ifndef BATON_MIGRATE_REWRITE_INTERNAL_H
 #define BATON_MIGRATE_REWRITE_INTERNAL_H
 
@@ -8,12 +8,12 @@
 #include "sha256.h"
 
 #define RULES_MAX      16
-#define RULE_CHARS_MAX 1024  /* of a `from` or a `to` */
-#define RAW_MAX        64    /* bytes of one character, also as a reference or an escape */
-#define DEPTH_MAX      1024  /* elements, or arrays and objects */
-#define ATTRIBUTES_MAX 256   /* of one element */
-#define OUT_MAX        65536 /* bytes that wait to go out together */
-#define HEAD_MAX       1024  /* bytes in which the encoding must be named */
+#define RULE_CHARS_MAX 1024  /* maximum length of a rule's `from` or `to` */
+#define RAW_MAX        64    /* maximum bytes of one character, even as a reference or escape */
+#define DEPTH_MAX      1024  /* maximum nesting of elements, or of arrays and objects */
+#define ATTRIBUTES_MAX 256   /* maximum attributes per element */
+#define OUT_MAX        65536 /* size of the output buffer in bytes */
+#define HEAD_MAX       1024  /* the encoding must be declared within this many bytes */
 
 /* ---- Encodings --------------------------------------------------------------------------- */
 
@@ -21,46 +21,52 @@ enum charset_kind {
     CHARSET_UTF8 = 0,
     CHARSET_UTF16LE,
     CHARSET_UTF16BE,
-    CHARSET_TABLE, /* ASCII and 128 more */
+    CHARSET_TABLE, /* single-byte encoding: ASCII and 128 more characters */
 };
 
 struct charset {
     enum charset_kind kind;
     char name[64];
-    uint16_t high[128]; /* TABLE: what the bytes from 0x80 on stand for; 0: nothing */
+    uint16_t high[128]; /* CHARSET_TABLE: code points of bytes from 0x80; 0: unassigned */
 };
 
-#define CHARSET_WRONG (-1)
-/* The first character: how many bytes it takes, 0 where they are not all there, CHARSET_WRONG. */
-int charset_decode(const struct charset *charset, const uint8_t *at, size_t left, uint32_t *c);
-/* Its bytes; 0: the encoding has none for it. */
-int charset_encode(const struct charset *charset, uint32_t c, uint8_t out[4]);
-/* By its name in an XML declaration. False: not one that can be kept byte for byte. */
-bool charset_find(const char *name, struct charset *out);
-/* Line feeds in these bytes. */
-int64_t charset_lines(const struct charset *charset, const uint8_t *at, size_t len);
+extern const struct charset charset_utf8;
 
-/* Letters that differ in case only give the same. */
-uint32_t fold(uint32_t c);
+#define CHARSET_INVALID (-1)
+/* Decodes one character. Returns its length in bytes, 0 if it is incomplete, or CHARSET_INVALID. */
+int charset_decode(const struct charset *charset, const uint8_t *at, size_t left, uint32_t *c);
+/* Encodes one character. Returns its length in bytes, or 0 if the encoding lacks it. */
+int charset_encode(const struct charset *charset, uint32_t c, uint8_t out[4]);
+/* Looks up an encoding by its XML name. Returns false if it can't be preserved byte for byte. */
+bool charset_find(const char *name, struct charset *out);
+/* Returns the number of line feeds in `len` bytes of encoded text. */
+int64_t charset_count_newlines(const struct charset *charset, const uint8_t *at, size_t len);
+
+/* Converts a character to upper case, for case-insensitive comparison. */
+uint32_t fold_case(uint32_t c);
+
+static inline bool is_blank(uint32_t c)
+{
+    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
+}
 
 /* ---- Prefixes ---------------------------------------------------------------------------- */
 
-enum value_kind { /* how what is put in is written */
+enum value_kind { /* determines how replacement text is escaped */
     VALUE_XML = 0,
     VALUE_CDATA,
     VALUE_JSON,
 };
-#define VALUE_KINDS 3
 
 struct rule {
-    uint32_t from[RULE_CHARS_MAX]; /* folded, with '/' for either slash, none at the end */
+    uint32_t from[RULE_CHARS_MAX]; /* path prefix to replace: case-folded, '/' as separator */
     int n;
-    bool exact;     /* "/srv/mail": Linux tells large letters from small ones; not folded */
-    char *to;       /* UTF-8, no slash at the end; NULL: it stays as it is */
-    uint32_t slash; /* that the rest of a path gets; 0: it keeps its own */
+    bool exact;     /* Linux path: `from` is case-sensitive and not folded */
+    char *to;       /* replacement prefix in UTF-8; NULL: leave the match unchanged */
+    uint32_t slash; /* '/' or '\\' to use after the replaced prefix; 0: keep the original */
 };
 
-struct unit { /* one character of a value */
+struct unit { /* one character of a value, with its original bytes */
     uint32_t c;
     uint8_t len;
     uint8_t raw[RAW_MAX];
@@ -68,107 +74,113 @@ struct unit { /* one character of a value */
 
 struct prefix {
     enum value_kind kind;
-    uint32_t before;    /* the character before the queue; 0: the value begins */
-    uint32_t rest;      /* slash that the rest of this path gets; 0: its own */
-    struct unit *queue; /* characters that are not decided on */
+    uint32_t before;    /* character that precedes `queue`; 0 at the start of a value */
+    uint32_t rest;      /* slash to write in the rest of the current path; 0: keep the original */
+    struct unit *queue; /* characters that may still be part of a match */
     int size, head, tail;
     bool matching;
-    int at;                   /* so many after `head` have been compared */
-    uint32_t alive;           /* rules that fit until there, a bit each */
-    int best, best_len;       /* the longest that fits; -1: none */
-    uint8_t interesting[256]; /* by byte: may a rule begin with it? */
+    int at;                   /* number of queued characters compared with the prefixes so far */
+    uint32_t alive;           /* bit mask of the path prefixes that still match */
+    int best, best_len;       /* index (-1: none) and length of the longest matching prefix */
+    uint8_t interesting[256]; /* true for each byte that may start a path prefix */
 };
 
 void prefix_init(struct rewrite *rewrite);
 void prefix_fini(struct rewrite *rewrite);
-void prefix_open(struct rewrite *rewrite, enum value_kind kind);
-bool prefix_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-bool prefix_close(struct rewrite *rewrite);
-/* Bytes of a value, from `at` on, of which none begins a prefix, is not ASCII or is of the kinds in
- * `stop`: they go out at once. Returns where it ends; NULL: they can't. For encodings that have
- * ASCII as it is. */
-const uint8_t *prefix_run(
+void prefix_begin_value(struct rewrite *rewrite, enum value_kind kind);
+bool prefix_feed_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
+bool prefix_flush_at_value_end(struct rewrite *rewrite);
+/* Fast path for ASCII-compatible encodings: copies bytes of an XML or JSON value to the output, up
+ * to the first that may start a path prefix, is not ASCII, or has a BYTE_ flag in `stop`. Returns
+ * the position reached, or NULL on a write error. */
+const uint8_t *prefix_copy_nonmatching_bytes(
     struct rewrite *rewrite, const uint8_t *at, const uint8_t *end, uint8_t stop);
-#define BYTE_XML   1  /* '<', '&', ']', control characters */
-#define BYTE_QUOTE 2  /* either */
-#define BYTE_JSON  4  /* '"', '\\', control characters */
-#define BYTE_END   8  /* ends a path */
-#define BYTE_SLASH 16 /* either */
+#define BYTE_XML   1  /* byte class: special in XML ('<', '&', ']', control characters) */
+#define BYTE_QUOTE 2  /* single or double quote */
+#define BYTE_JSON  4  /* byte class: special in JSON ('"', '\\', control characters) */
+#define BYTE_END   8  /* character that ends a path */
+#define BYTE_SLASH 16 /* slash or backslash */
 #define BYTE_HIGH  32 /* not ASCII */
-#define BYTE_NAME  64 /* of a name in XML */
+#define BYTE_NAME  64 /* character of an XML name */
 extern const uint8_t byte_kinds[256];
-/* May a path begin after that character? */
-bool prefix_may_begin(uint32_t before, uint32_t first);
+/* Returns true if a path that starts with `first` may follow the character `before`. */
+bool prefix_can_start_after_char(uint32_t before, uint32_t first);
 
-/* ---- Drives ------------------------------------------------------------------------------ */
+/* ---- Detection of paths that are not replaced -------------------------------------------- */
 
-struct drive {              /* a path with a drive letter, or of Linux, as far as it has come */
-    rewrite_drive_fn *tell; /* NULL: nobody wants to know */
+struct drive {                 /* the absolute Windows or Linux path being read */
+    rewrite_drive_fn *on_path; /* NULL if paths are not reported */
     void *arg;
     bool linux_paths;
-    int64_t n; /* characters */
+    int64_t n; /* characters read so far */
     char path[REWRITE_DRIVE_MAX];
     size_t len;
 };
 
-/* A character that goes out as it came, and the one before it (0: the value begins). */
-void drive_char(struct rewrite *rewrite, uint32_t before, uint32_t c);
-void drive_end(struct rewrite *rewrite);  /* the path ends here */
-void drive_drop(struct rewrite *rewrite); /* it is of no interest */
+/* Passes an unreplaced character to the detector of absolute paths. `before` is the previous
+ * character, or 0 at a value's start. */
+void path_detector_feed_char(struct rewrite *rewrite, uint32_t before, uint32_t c);
+void path_detector_report_path(struct rewrite *rewrite); /* reports the path read so far */
+void path_detector_discard_path(struct rewrite *rewrite);
 
 /* ---- XML --------------------------------------------------------------------------------- */
 
-/* Told of the elements, with offsets in bytes of what came in. */
+/* Callbacks that report XML elements. Offsets are in bytes of the input. */
 struct xml_watch {
-    /* A start tag with that name as it stands, its content from `content` on; `slash`: where the
-     * '/' of an empty element is, else -1. */
+    /* Called for a start tag. `name` includes its prefix, and `content` is the offset after the
+     * tag. `slash` is the offset of the '/' of an empty element, else -1. */
     void (*open)(void *arg, const char *name, int64_t content, int64_t slash);
-    /* An end tag that begins at `at`; for an empty element too, at -1. */
+    /* Called for an end tag at offset `at`, and for an empty element with -1. */
     void (*close)(void *arg, int64_t at);
-    void (*other)(void *arg); /* a comment, CDATA or processing instruction */
+    void (*other)(void *arg); /* called for a comment, CDATA or processing instruction */
     void *arg;
 };
 
 struct xml {
-    int state, back; /* back: after a reference */
+    int state, back; /* parser state; state to resume after an "&…;" reference */
     int depth, dashes, brackets, word;
     uint32_t quote;
-    bool rooted, blank, declared;
-    uint64_t name; /* a hash of the one that is being read */
+    bool rooted, declared;
+    uint64_t name; /* hash of the name being read */
     uint64_t open[DEPTH_MAX];
     int n_attributes;
     uint64_t attribute[ATTRIBUTES_MAX];
     char reference[16];
     int n_reference;
-    struct unit held; /* the bytes of a reference */
-    char target[4];   /* the begin of a processing instruction's */
+    struct unit held; /* original bytes of the XML "&…;" reference being read */
+    char target[4];   /* first characters of a processing instruction's target */
     int n_target;
     const struct xml_watch *watch;
-    char tag[256]; /* for the watch */
+    char tag[256]; /* current XML element's name; kept only for the callbacks in `watch` */
     int n_tag;
     int64_t tag_at, slash_at;
 };
 
-bool xml_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-/* Bytes that are of no interest, from `at` on; they go out at once. */
-const uint8_t *xml_run(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end);
-bool xml_end(struct rewrite *rewrite);
+bool xml_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
+/* Fast path: copies input that needs no parsing to the output. Returns the position reached, or
+ * NULL on a write error. */
+const uint8_t *xml_copy_ordinary_bytes(
+    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end);
+bool xml_check_complete(struct rewrite *rewrite);
+/* Returns the character of the reference "&name;", or 0 if the reference is invalid. */
+uint32_t xml_decode_reference(const char *name);
 
 /* ---- JSON -------------------------------------------------------------------------------- */
 
 struct json {
-    int state, depth, word, digits;
+    int state, depth, digits;
     const char *literal;
     bool key, object[DEPTH_MAX];
     uint32_t code;
-    struct unit held; /* the bytes of an escape */
+    struct unit held; /* original bytes of the JSON backslash escape being read */
 };
 
-bool json_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-const uint8_t *json_run(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end);
-bool json_end(struct rewrite *rewrite);
+bool json_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
+const uint8_t *json_copy_ordinary_bytes(
+    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end);
+bool json_check_complete(struct rewrite *rewrite);
 
-/* ---- All of it --------------------------------------------------------------------------- */
+/* ---- Rewriter state ---------------------------------------------------------------------- */
 
 struct rewrite {
     int n_rules;
@@ -177,38 +189,41 @@ struct rewrite {
     rewrite_sink_fn *sink;
     void *arg;
     struct charset charset;
-    bool decided, broken;
+    bool decided;
     uint8_t head[HEAD_MAX];
     size_t n_head;
-    uint8_t carry[4]; /* the begin of a character */
+    uint8_t carry[4]; /* incomplete character at the end of the last chunk */
     size_t n_carry;
-    int64_t line;               /* of the begin of this piece */
-    const uint8_t *piece, *now; /* being read; NULL: none */
-    int64_t offset;             /* of the character that is being read */
-    struct baton_error *error;  /* of the call */
+    int64_t line;               /* line number at the start of the current chunk */
+    const uint8_t *piece, *now; /* current chunk (NULL: none) and read position */
+    int64_t offset;             /* input offset of the current character */
+    struct baton_error *error;  /* error output of the current API call */
     enum baton_err failed;
     struct prefix prefix;
     struct drive drive;
     struct xml xml;
     struct json json;
-    struct sha256 *sha_in, *sha_out;
+    EVP_MD_CTX *sha_in, *sha_out;
     struct rewrite_count count;
     size_t n_out;
     uint8_t out[OUT_MAX];
 };
 
-/* head.c: encoding and format, from what has come. False with `*more`: not enough has. */
-bool head_decide(struct rewrite *rewrite, bool ended, bool *more);
+/* Detects encoding and format from the first bytes. Returns false on error, or with `*more` set if
+ * more input is needed. */
+bool head_detect_format(struct rewrite *rewrite, bool ended, bool *more);
 
-/* Always false, so that what fails can end in `return rewrite_fail(…)`. Puts the line before it. */
+/* Sets the error, prefixed with the line number. Returns false, for `return rewrite_fail(…)`. */
 bool rewrite_fail(struct rewrite *rewrite, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-bool rewrite_out(struct rewrite *rewrite, const uint8_t *bytes, size_t len);
-/* Text in the file's encoding, as that kind of value writes it. */
-bool rewrite_put(struct rewrite *rewrite, const char *text, enum value_kind kind);
-/* One character of UTF-8, which is valid. Moves `*at` on. */
-uint32_t rewrite_utf8(const char **at);
-/* The name of a character, for errors: "'x'" or "U+1F600". */
-const char *rewrite_name(uint32_t c, char text[16]);
+bool rewrite_write_raw(struct rewrite *rewrite, const uint8_t *bytes, size_t len);
+/* Writes `text` in the file's encoding, escaped for the XML or JSON context that `kind` names. */
+bool rewrite_write_escaped(struct rewrite *rewrite, const char *text, enum value_kind kind);
+/* Returns true if `text` is valid UTF-8 without control characters. */
+bool rewrite_is_printable_utf8(const char *text);
+/* Decodes one character of valid UTF-8, and advances `*at`. */
+uint32_t rewrite_decode_utf8(const char **at);
+/* Formats a character for an error message, e.g. "'x'" or "U+1F600". */
+const char *rewrite_format_char_for_error(uint32_t c, char text[16]);
 
 #endif

@@ -1,4 +1,4 @@
-/* JSON, RFC 8259, a character at a time: what is well-formed goes on, its strings are values. */
+/* Streaming parser for JSON (RFC 8259). Checks the syntax, and passes strings to prefix.c. */
 #include "internal.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@ enum state {
     WANT_KEY_OR_END,   /* after '{' */
     WANT_KEY,
     WANT_COLON,
-    WANT_COMMA, /* or an end */
+    WANT_COMMA, /* expects a comma or a closing bracket */
     IN_STRING,
     IN_ESCAPE,
     IN_CODE, /* after \u */
@@ -24,26 +24,20 @@ enum state {
     NUMBER_E_PART,
 };
 
-static bool is_blank(uint32_t c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 static bool is_digit(uint32_t c)
 {
     return c >= '0' && c <= '9';
 }
 
-static bool unexpected(struct rewrite *rewrite, uint32_t c, const char *wanted)
+static bool fail_unexpected_char(struct rewrite *rewrite, uint32_t c, const char *wanted)
 {
     char name[16];
 
-    return rewrite_fail(rewrite, "%s where %s is expected", rewrite_name(c, name), wanted);
+    return rewrite_fail(
+        rewrite, "%s where %s is expected", rewrite_format_char_for_error(c, name), wanted);
 }
 
-/* ---- Values ------------------------------------------------------------------------------ */
-
-static bool open_level(struct rewrite *rewrite, bool object)
+static bool open_array_or_object(struct rewrite *rewrite, bool object)
 {
     struct json *json = &rewrite->json;
 
@@ -55,12 +49,12 @@ static bool open_level(struct rewrite *rewrite, bool object)
     return true;
 }
 
-static bool close_level(struct rewrite *rewrite, uint32_t c)
+static bool close_array_or_object(struct rewrite *rewrite, uint32_t c)
 {
     struct json *json = &rewrite->json;
 
     if (json->depth == 0 || json->object[json->depth - 1] != (c == '}')) {
-        return unexpected(rewrite, c, "something else");
+        return fail_unexpected_char(rewrite, c, "the matching bracket");
     }
     json->depth--;
     json->state = WANT_COMMA;
@@ -74,7 +68,7 @@ static bool begin_value(struct rewrite *rewrite, uint32_t c)
     size_t i;
 
     if (c == '{' || c == '[') {
-        return open_level(rewrite, c == '{');
+        return open_array_or_object(rewrite, c == '{');
     }
     if (c == '"') {
         json->key = false;
@@ -92,10 +86,10 @@ static bool begin_value(struct rewrite *rewrite, uint32_t c)
             return true;
         }
     }
-    return unexpected(rewrite, c, "a value");
+    return fail_unexpected_char(rewrite, c, "a value");
 }
 
-static bool between(struct rewrite *rewrite, uint32_t c)
+static bool parse_structural_char(struct rewrite *rewrite, uint32_t c)
 {
     struct json *json = &rewrite->json;
 
@@ -103,36 +97,34 @@ static bool between(struct rewrite *rewrite, uint32_t c)
     case WANT_VALUE:
         return begin_value(rewrite, c);
     case WANT_VALUE_OR_END:
-        return c == ']' ? close_level(rewrite, c) : begin_value(rewrite, c);
+        return c == ']' ? close_array_or_object(rewrite, c) : begin_value(rewrite, c);
     case WANT_KEY_OR_END:
     case WANT_KEY:
         if (c == '}' && json->state == WANT_KEY_OR_END) {
-            return close_level(rewrite, c);
+            return close_array_or_object(rewrite, c);
         }
         json->key = true;
         json->state = IN_STRING;
-        return c == '"' || unexpected(rewrite, c, "a name in quotes");
+        return c == '"' || fail_unexpected_char(rewrite, c, "a name in quotes");
     case WANT_COLON:
         json->state = WANT_VALUE;
-        return c == ':' || unexpected(rewrite, c, "a colon");
+        return c == ':' || fail_unexpected_char(rewrite, c, "a colon");
     default:
         break;
     }
     if (json->depth == 0) {
-        return unexpected(rewrite, c, "the end");
+        return fail_unexpected_char(rewrite, c, "the end of the file");
     }
     if (c == ',') {
         json->state = json->object[json->depth - 1] ? WANT_KEY : WANT_VALUE;
         return true;
     }
-    return c == ']' || c == '}' ? close_level(rewrite, c)
-                                : unexpected(rewrite, c, "a comma or an end");
+    return c == ']' || c == '}' ? close_array_or_object(rewrite, c)
+                                : fail_unexpected_char(rewrite, c, "a comma or a closing bracket");
 }
 
-/* ---- Numbers ----------------------------------------------------------------------------- */
-
-/* The state after one more character of a number; -1: it is none of it. */
-static int next_of_number(int state, uint32_t c)
+/* Returns the parser state after the next character of a number, or -1 if `c` ends the number. */
+static int get_next_number_state(int state, uint32_t c)
 {
     bool e = c == 'e' || c == 'E';
 
@@ -156,30 +148,28 @@ static int next_of_number(int state, uint32_t c)
     }
 }
 
-static bool is_whole_number(int state)
+static bool is_number_complete(int state)
 {
     return state == NUMBER_ZERO || state == NUMBER_WHOLE || state == NUMBER_PART ||
            state == NUMBER_E_PART;
 }
 
-static bool in_number(struct rewrite *rewrite, uint32_t c)
+static bool parse_number_char(struct rewrite *rewrite, uint32_t c)
 {
-    int next = next_of_number(rewrite->json.state, c);
+    int next = get_next_number_state(rewrite->json.state, c);
 
     if (next >= 0) {
         rewrite->json.state = next;
         return true;
     }
-    if (!is_whole_number(rewrite->json.state)) {
-        return unexpected(rewrite, c, "a digit");
+    if (!is_number_complete(rewrite->json.state)) {
+        return fail_unexpected_char(rewrite, c, "a digit");
     }
     rewrite->json.state = WANT_COMMA;
-    return is_blank(c) || between(rewrite, c);
+    return is_blank(c) || parse_structural_char(rewrite, c);
 }
 
-/* ---- Strings ----------------------------------------------------------------------------- */
-
-static bool blocked(struct rewrite *rewrite, const uint8_t *raw, size_t len)
+static bool buffer_escape_bytes(struct rewrite *rewrite, const uint8_t *raw, size_t len)
 {
     struct unit *held = &rewrite->json.held;
 
@@ -188,13 +178,13 @@ static bool blocked(struct rewrite *rewrite, const uint8_t *raw, size_t len)
     return true;
 }
 
-static bool escaped(struct rewrite *rewrite, uint32_t c)
+static bool emit_decoded_escape_char(struct rewrite *rewrite, uint32_t c)
 {
     rewrite->json.state = IN_STRING;
-    return prefix_char(rewrite, c, rewrite->json.held.raw, rewrite->json.held.len);
+    return prefix_feed_char(rewrite, c, rewrite->json.held.raw, rewrite->json.held.len);
 }
 
-static bool in_escape(struct rewrite *rewrite, uint32_t c)
+static bool parse_escape_char(struct rewrite *rewrite, uint32_t c)
 {
     static const char from[] = "\"\\/bfnrt", to[] = "\"\\/\b\f\n\r\t";
     const char *at = c < 0x80 && c > 0 ? strchr(from, (int)c) : NULL;
@@ -205,91 +195,94 @@ static bool in_escape(struct rewrite *rewrite, uint32_t c)
         rewrite->json.code = 0;
         return true;
     }
-    return at != NULL ? escaped(rewrite, (uint32_t)to[at - from])
-                      : unexpected(rewrite, c, "an escape such as \\n");
+    return at != NULL ? emit_decoded_escape_char(rewrite, (uint32_t)to[at - from])
+                      : fail_unexpected_char(rewrite, c, "an escape such as \\n");
 }
 
-static bool in_code(struct rewrite *rewrite, uint32_t c)
+static bool parse_unicode_escape_digit(struct rewrite *rewrite, uint32_t c)
 {
     struct json *json = &rewrite->json;
     uint32_t letter = c | 0x20;
 
     if (!is_digit(c) && !(letter >= 'a' && letter <= 'f')) {
-        return unexpected(rewrite, c, "four hexadecimal digits");
+        return fail_unexpected_char(rewrite, c, "four hexadecimal digits");
     }
     json->code = json->code << 4 | (is_digit(c) ? c - '0' : letter - 'a' + 10);
-    /* No character of a path is 0, which here stands for the end. */
-    return ++json->digits < 4 || escaped(rewrite, json->code == 0 ? 1 : json->code);
+    /* Treat \u0000 as 1, because the path prefix matcher takes 0 for the end of the string. */
+    return ++json->digits < 4 ||
+           emit_decoded_escape_char(rewrite, json->code == 0 ? 1 : json->code);
 }
 
-static bool in_string(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+static bool parse_string_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     struct json *json = &rewrite->json;
 
     if (c == '"') {
         json->state = json->key ? WANT_COLON : WANT_COMMA;
-        return prefix_close(rewrite) && rewrite_out(rewrite, raw, len);
+        return prefix_flush_at_value_end(rewrite) && rewrite_write_raw(rewrite, raw, len);
     }
     if (c == '\\') {
         json->state = IN_ESCAPE;
         json->held.len = 0;
-        return blocked(rewrite, raw, len);
+        return buffer_escape_bytes(rewrite, raw, len);
     }
     if (c < 0x20) {
-        return rewrite_fail(rewrite, "a string that does not end on its line");
+        return rewrite_fail(rewrite, "a JSON string is not closed before the end of its line");
     }
-    return prefix_char(rewrite, c, raw, len);
+    return prefix_feed_char(rewrite, c, raw, len);
 }
 
-/* ---- All of it --------------------------------------------------------------------------- */
-
-static bool in_literal(struct rewrite *rewrite, uint32_t c)
+static bool parse_literal_char(struct rewrite *rewrite, uint32_t c)
 {
     struct json *json = &rewrite->json;
 
     if (c != (uint32_t)*json->literal) {
-        return unexpected(rewrite, c, "true, false or null");
+        return fail_unexpected_char(rewrite, c, "true, false or null");
     }
     json->state = *++json->literal == '\0' ? WANT_COMMA : IN_LITERAL;
     return true;
 }
 
-bool json_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+bool json_parse_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     int state = rewrite->json.state;
     bool ok;
 
     if (state == IN_STRING) {
-        return in_string(rewrite, c, raw, len);
+        return parse_string_char(rewrite, c, raw, len);
     }
     if (state == IN_ESCAPE || state == IN_CODE) {
-        blocked(rewrite, raw, len);
-        return state == IN_ESCAPE ? in_escape(rewrite, c) : in_code(rewrite, c);
+        buffer_escape_bytes(rewrite, raw, len);
+        return state == IN_ESCAPE ? parse_escape_char(rewrite, c)
+                                  : parse_unicode_escape_digit(rewrite, c);
     }
     if (state == IN_LITERAL) {
-        ok = in_literal(rewrite, c);
+        ok = parse_literal_char(rewrite, c);
     } else if (state >= NUMBER_SIGN) {
-        ok = in_number(rewrite, c);
+        ok = parse_number_char(rewrite, c);
     } else {
-        ok = is_blank(c) || between(rewrite, c);
+        ok = is_blank(c) || parse_structural_char(rewrite, c);
     }
     if (ok && rewrite->json.state == IN_STRING) {
-        prefix_open(rewrite, VALUE_JSON);
+        prefix_begin_value(rewrite, VALUE_JSON);
     }
-    return ok && rewrite_out(rewrite, raw, len);
+    return ok && rewrite_write_raw(rewrite, raw, len);
 }
 
-const uint8_t *json_run(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
+const uint8_t *json_copy_ordinary_bytes(
+    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
-    return rewrite->json.state == IN_STRING ? prefix_run(rewrite, at, end, BYTE_JSON) : at;
+    return rewrite->json.state == IN_STRING
+               ? prefix_copy_nonmatching_bytes(rewrite, at, end, BYTE_JSON)
+               : at;
 }
 
-bool json_end(struct rewrite *rewrite)
+bool json_check_complete(struct rewrite *rewrite)
 {
     struct json *json = &rewrite->json;
 
-    if (json->depth == 0 && (json->state == WANT_COMMA || is_whole_number(json->state))) {
+    if (json->depth == 0 && (json->state == WANT_COMMA || is_number_complete(json->state))) {
         return true;
     }
-    return rewrite_fail(rewrite, "it ends in the middle");
+    return rewrite_fail(rewrite, "unexpected end of file");
 }

@@ -1,43 +1,41 @@
-/* Prefixes in a value, a character at a time.
+/* Replaces path prefixes in a value, one character at a time.
  *
- * A prefix is matched from a place where a path may begin to one where a component of it ends, the
- * longest where several are. Characters that might belong to one wait in a queue until that is
- * decided; then what was replaced is written, or the first of them goes out as it came and the
- * next is where a prefix might begin. */
+ * A match starts where a path may begin and ends at the end of a path component; the longest match
+ * wins. Characters that may be part of a match wait in a queue. After a match, the replacement is
+ * written. Otherwise the first queued character is written unchanged, and matching restarts at the
+ * next one. */
 #include "internal.h"
 
 #include "base/memory.h"
 
 #include <string.h>
 
-/* ---- Where paths begin and end ----------------------------------------------------------- */
-
 static bool is_slash(uint32_t c)
 {
     return c == '/' || c == '\\';
 }
 
-static bool is_word(uint32_t c)
+static bool is_word_character(uint32_t c)
 {
     return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') ||
            c >= 0x80 || c == '_';
 }
 
-bool prefix_may_begin(uint32_t before, uint32_t first)
+bool prefix_can_start_after_char(uint32_t before, uint32_t first)
 {
     if (before == 0) {
         return true;
     }
-    if (is_word(before) || is_slash(before) || before == '-' || before == '.') {
+    if (is_word_character(before) || is_slash(before) || before == '-' || before == '.') {
         return false;
     }
-    /* "host:/path" and "C:/path" are other paths; "in:C:\path" is this one. */
+    /* The "/path" in "host:/path" or "C:/path" does not start a path; "C:" in "in:C:\path" does. */
     return !(before == ':' && is_slash(first));
 }
 
 #define CONTROL (BYTE_XML | BYTE_JSON | BYTE_END)
 
-/* What ends a path is nothing that a name may hold, such as a blank. */
+/* Character classes by byte. A blank does not end a path, because names may contain blanks. */
 const uint8_t byte_kinds[256] = {
     [0 ... 8] = CONTROL,
     ['\t'] = BYTE_JSON | BYTE_END,
@@ -70,67 +68,64 @@ const uint8_t byte_kinds[256] = {
     [0x80 ... 0xFF] = BYTE_HIGH,
 };
 
-static bool ends_path(uint32_t c)
+static bool is_path_terminator(uint32_t c)
 {
     return c < 0x80 && (byte_kinds[c] & BYTE_END) != 0;
 }
 
-/* ---- What goes out ----------------------------------------------------------------------- */
-
-static bool put_slash(struct rewrite *rewrite, uint32_t slash)
+static bool write_path_separator(struct rewrite *rewrite, uint32_t slash)
 {
-    return rewrite_put(rewrite, slash == '/' ? "/" : "\\", rewrite->prefix.kind);
+    return rewrite_write_escaped(rewrite, slash == '/' ? "/" : "\\", rewrite->prefix.kind);
 }
 
-static bool prefix_let_go(struct rewrite *rewrite)
+static bool write_queued_char(struct rewrite *rewrite)
 {
     struct prefix *prefix = &rewrite->prefix;
     const struct unit *unit = &prefix->queue[prefix->head++];
 
-    drive_char(rewrite, prefix->before, unit->c);
+    path_detector_feed_char(rewrite, prefix->before, unit->c);
     prefix->before = unit->c;
-    if (ends_path(unit->c)) {
+    if (is_path_terminator(unit->c)) {
         prefix->rest = 0;
     }
     if (prefix->rest != 0 && is_slash(unit->c) && unit->c != prefix->rest) {
-        return put_slash(rewrite, prefix->rest);
+        return write_path_separator(rewrite, prefix->rest);
     }
-    return rewrite_out(rewrite, unit->raw, unit->len);
+    return rewrite_write_raw(rewrite, unit->raw, unit->len);
 }
 
-static bool replace(struct rewrite *rewrite)
+static bool write_replacement_path_prefix(struct rewrite *rewrite)
 {
     struct prefix *prefix = &rewrite->prefix;
     const struct rule *rule = &rewrite->rule[prefix->best];
     bool ok = true;
     int i;
 
-    drive_end(rewrite);
+    path_detector_report_path(rewrite);
     if (rule->to == NULL) {
         for (i = 0; ok && i < prefix->best_len; i++) {
-            ok = prefix_let_go(rewrite);
+            ok = write_queued_char(rewrite);
         }
-        drive_drop(rewrite);
+        path_detector_discard_path(rewrite);
         return ok;
     }
     prefix->head += prefix->best_len;
-    prefix->before = 'x'; /* in the middle of a path */
+    prefix->before = 'x'; /* pretend that a letter precedes, so that no path starts here */
     prefix->rest = rule->slash;
     rewrite->count.replaced++;
-    return rewrite_put(rewrite, rule->to, prefix->kind);
+    return rewrite_write_escaped(rewrite, rule->to, prefix->kind);
 }
 
-/* ---- Matching ---------------------------------------------------------------------------- */
-
-static uint32_t as_slash(uint32_t c)
+static uint32_t normalise_slash(uint32_t c)
 {
     return c == '\\' ? '/' : c;
 }
 
-/* Rules that the character at place `at` of them lets live. */
-static uint32_t still_alive(const struct rewrite *rewrite, uint32_t alive, int at, uint32_t c)
+/* Returns the bit mask of those path prefixes in `alive` that have character `c` at index `at`. */
+static uint32_t keep_rules_matching_char(
+    const struct rewrite *rewrite, uint32_t alive, int at, uint32_t c)
 {
-    uint32_t left = 0, exact = as_slash(c), folded = fold(exact);
+    uint32_t left = 0, exact = normalise_slash(c), folded = fold_case(exact);
     int i;
 
     for (i = 0; i < rewrite->n_rules; i++) {
@@ -144,27 +139,27 @@ static uint32_t still_alive(const struct rewrite *rewrite, uint32_t alive, int a
     return left;
 }
 
-/* A rule that is complete with `at` characters, where `next` may come behind it. */
-static void note_complete(struct rewrite *rewrite, uint32_t next)
+/* Records that a path prefix has matched completely, provided that `next` ends a path component. */
+static void record_complete_match(struct rewrite *rewrite, uint32_t next)
 {
     struct prefix *prefix = &rewrite->prefix;
     int i;
 
-    if (next != 0 && !is_slash(next) && !ends_path(next)) {
+    if (next != 0 && !is_slash(next) && !is_path_terminator(next)) {
         return;
     }
     for (i = 0; i < rewrite->n_rules; i++) {
         if ((prefix->alive >> i & 1) != 0 && rewrite->rule[i].n == prefix->at) {
             prefix->best = i;
             prefix->best_len = prefix->at;
-            return; /* the first that was given, of two alike */
+            return; /* of two equal path prefixes, the first wins */
         }
     }
 }
 
-/* Does the path lead up again at once, as in "/srv/mail/../disk2"? Then it is another one. -1: more
- * has to come for that. */
-static int leads_up(const struct prefix *prefix, bool ended)
+/* Returns 1 if "/.." follows the match, as in "/srv/mail/../disk2", which is a different path; 0 if
+ * not; -1 if more input is needed. */
+static int check_dot_dot_after_match(const struct prefix *prefix, bool ended)
 {
     static const char up[] = "/..";
     int at = prefix->head + prefix->best_len, i;
@@ -173,18 +168,19 @@ static int leads_up(const struct prefix *prefix, bool ended)
         if (at + i == prefix->tail) {
             return ended ? 0 : -1;
         }
-        if (as_slash(prefix->queue[at + i].c) != (uint32_t)up[i]) {
+        if (normalise_slash(prefix->queue[at + i].c) != (uint32_t)up[i]) {
             return 0;
         }
     }
     if (at + i == prefix->tail) {
         return ended ? 1 : -1;
     }
-    return is_slash(prefix->queue[at + i].c) || ends_path(prefix->queue[at + i].c);
+    return is_slash(prefix->queue[at + i].c) || is_path_terminator(prefix->queue[at + i].c);
 }
 
-/* Decide as far as can be; `ended`: no more comes. */
-static bool decide(struct rewrite *rewrite, bool ended)
+/* Compares the buffered characters with the path prefixes, and writes out those that are decided.
+ * `ended` is true if no more characters of the value follow. */
+static bool match_and_replace_queued_chars(struct rewrite *rewrite, bool ended)
 {
     struct prefix *prefix = &rewrite->prefix;
     bool ok = true;
@@ -194,11 +190,11 @@ static bool decide(struct rewrite *rewrite, bool ended)
         bool more;
 
         if (!prefix->matching) {
-            prefix->alive = prefix_may_begin(prefix->before, first->c)
-                                ? still_alive(rewrite, UINT32_MAX, 0, first->c)
+            prefix->alive = prefix_can_start_after_char(prefix->before, first->c)
+                                ? keep_rules_matching_char(rewrite, UINT32_MAX, 0, first->c)
                                 : 0;
             if (prefix->alive == 0) {
-                ok = prefix_let_go(rewrite);
+                ok = write_queued_char(rewrite);
                 continue;
             }
             prefix->matching = true;
@@ -210,19 +206,20 @@ static bool decide(struct rewrite *rewrite, bool ended)
             if (!more && !ended) {
                 break;
             }
-            note_complete(rewrite, more ? first[prefix->at].c : 0);
-            prefix->alive =
-                more ? still_alive(rewrite, prefix->alive, prefix->at, first[prefix->at].c) : 0;
+            record_complete_match(rewrite, more ? first[prefix->at].c : 0);
+            prefix->alive = more ? keep_rules_matching_char(
+                                       rewrite, prefix->alive, prefix->at, first[prefix->at].c)
+                                 : 0;
             prefix->at++;
         }
         if (prefix->alive == 0) {
-            int up = prefix->best >= 0 ? leads_up(prefix, ended) : 1;
+            int up = prefix->best >= 0 ? check_dot_dot_after_match(prefix, ended) : 1;
 
             if (up < 0) {
                 break;
             }
             prefix->matching = false;
-            ok = up == 0 ? replace(rewrite) : prefix_let_go(rewrite);
+            ok = up == 0 ? write_replacement_path_prefix(rewrite) : write_queued_char(rewrite);
         }
     }
     if (prefix->head == prefix->tail) {
@@ -231,19 +228,19 @@ static bool decide(struct rewrite *rewrite, bool ended)
     return ok;
 }
 
-void prefix_open(struct rewrite *rewrite, enum value_kind kind)
+void prefix_begin_value(struct rewrite *rewrite, enum value_kind kind)
 {
     rewrite->prefix.kind = kind;
     rewrite->prefix.before = 0;
     rewrite->prefix.rest = 0;
 }
 
-bool prefix_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+bool prefix_feed_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     struct prefix *prefix = &rewrite->prefix;
     struct unit *unit;
 
-    if (prefix->tail == prefix->size) { /* what has gone out is at its begin */
+    if (prefix->tail == prefix->size) { /* queue is full: move its contents to the front */
         memmove(
             prefix->queue, prefix->queue + prefix->head,
             (size_t)(prefix->tail - prefix->head) * sizeof *prefix->queue);
@@ -254,31 +251,31 @@ bool prefix_char(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t
     unit->c = c;
     unit->len = (uint8_t)len;
     memcpy(unit->raw, raw, len);
-    return decide(rewrite, false);
+    return match_and_replace_queued_chars(rewrite, false);
 }
 
-bool prefix_close(struct rewrite *rewrite)
+bool prefix_flush_at_value_end(struct rewrite *rewrite)
 {
-    bool ok = decide(rewrite, true);
+    bool ok = match_and_replace_queued_chars(rewrite, true);
 
-    drive_end(rewrite);
+    path_detector_report_path(rewrite);
     rewrite->prefix.matching = false;
     return ok;
 }
 
-const uint8_t *prefix_run(
+const uint8_t *prefix_copy_nonmatching_bytes(
     struct rewrite *rewrite, const uint8_t *at, const uint8_t *end, uint8_t stop)
 {
     struct prefix *prefix = &rewrite->prefix;
     const uint8_t *from = at;
 
-    if (prefix->head != prefix->tail || rewrite->drive.tell != NULL) {
+    if (prefix->head != prefix->tail || rewrite->drive.on_path != NULL) {
         return at;
     }
     stop |= BYTE_HIGH | (prefix->rest != 0 ? BYTE_END | BYTE_SLASH : 0);
     for (; at < end && (byte_kinds[*at] & stop) == 0; at++) {
         if (prefix->interesting[*at] &&
-            prefix_may_begin(at > from ? at[-1] : prefix->before, *at)) {
+            prefix_can_start_after_char(at > from ? at[-1] : prefix->before, *at)) {
             break;
         }
     }
@@ -286,10 +283,8 @@ const uint8_t *prefix_run(
         return at;
     }
     prefix->before = at[-1];
-    return rewrite_out(rewrite, from, (size_t)(at - from)) ? at : NULL;
+    return rewrite_write_raw(rewrite, from, (size_t)(at - from)) ? at : NULL;
 }
-
-/* ---- Life -------------------------------------------------------------------------------- */
 
 void prefix_init(struct rewrite *rewrite)
 {
@@ -299,13 +294,13 @@ void prefix_init(struct rewrite *rewrite)
     for (i = 0; i < rewrite->n_rules; i++) {
         longest = rewrite->rule[i].n > longest ? rewrite->rule[i].n : longest;
         for (c = 0; c < 256; c++) {
-            /* A byte from 0x80 on may be the start of anything. */
+            /* Any non-ASCII byte may be the start of a path prefix. */
             prefix->interesting[c] |=
-                c >= 0x80 || rewrite->rule[i].from[0] == fold(as_slash((uint32_t)c));
+                c >= 0x80 || rewrite->rule[i].from[0] == fold_case(normalise_slash((uint32_t)c));
         }
     }
-    prefix->size = 2 * (longest + 4); /* and "/../" behind it */
-    prefix->queue = memory_zeroed((size_t)prefix->size, sizeof *prefix->queue);
+    prefix->size = 2 * (longest + 4); /* longest prefix, plus 4 to look ahead for "/../" */
+    prefix->queue = memory_calloc((size_t)prefix->size, sizeof *prefix->queue);
 }
 
 void prefix_fini(struct rewrite *rewrite)

@@ -1,4 +1,4 @@
-/* Pieces in, characters to the format, bytes out. */
+/* The path rewriter's main loop: decodes input chunks, feeds the parser, and buffers the output. */
 #include "internal.h"
 
 #include "base/memory.h"
@@ -20,7 +20,7 @@ bool rewrite_fail(struct rewrite *rewrite, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     if (rewrite->piece != NULL) {
-        line += charset_lines(
+        line += charset_count_newlines(
             &rewrite->charset, rewrite->piece, (size_t)(rewrite->now - rewrite->piece));
     }
     rewrite->failed =
@@ -28,15 +28,15 @@ bool rewrite_fail(struct rewrite *rewrite, const char *format, ...)
     return false;
 }
 
-const char *rewrite_name(uint32_t c, char text[16])
+const char *rewrite_format_char_for_error(uint32_t c, char text[16])
 {
     snprintf(text, 16, c > 0x20 && c < 0x7F ? "'%c'" : "U+%04X", (unsigned)c);
     return text;
 }
 
-/* ---- Out --------------------------------------------------------------------------------- */
+/* ---- Output ------------------------------------------------------------------------------ */
 
-static bool flush(struct rewrite *rewrite)
+static bool flush_output(struct rewrite *rewrite)
 {
     size_t len = rewrite->n_out;
 
@@ -44,7 +44,7 @@ static bool flush(struct rewrite *rewrite)
     if (len == 0) {
         return true;
     }
-    sha256_add(rewrite->sha_out, rewrite->out, len);
+    EVP_DigestUpdate(rewrite->sha_out, rewrite->out, len);
     rewrite->count.bytes_out += (int64_t)len;
     if (!rewrite->sink(rewrite->arg, (const char *)rewrite->out, len)) {
         rewrite->failed =
@@ -54,7 +54,7 @@ static bool flush(struct rewrite *rewrite)
     return true;
 }
 
-bool rewrite_out(struct rewrite *rewrite, const uint8_t *bytes, size_t len)
+bool rewrite_write_raw(struct rewrite *rewrite, const uint8_t *bytes, size_t len)
 {
     while (len > 0) {
         size_t room = OUT_MAX - rewrite->n_out, some = len < room ? len : room;
@@ -63,24 +63,23 @@ bool rewrite_out(struct rewrite *rewrite, const uint8_t *bytes, size_t len)
         rewrite->n_out += some;
         bytes += some;
         len -= some;
-        if (rewrite->n_out == OUT_MAX && !flush(rewrite)) {
+        if (rewrite->n_out == OUT_MAX && !flush_output(rewrite)) {
             return false;
         }
     }
     return true;
 }
 
-uint32_t rewrite_utf8(const char **at)
+uint32_t rewrite_decode_utf8(const char **at)
 {
-    static const struct charset utf8 = {.kind = CHARSET_UTF8};
     uint32_t c = 0;
-    int len = charset_decode(&utf8, (const uint8_t *)*at, 4, &c);
+    int len = charset_decode(&charset_utf8, (const uint8_t *)*at, 4, &c);
 
     *at += len > 0 ? len : 1;
     return c;
 }
 
-static bool put_char(struct rewrite *rewrite, uint32_t c)
+static bool write_encoded_char(struct rewrite *rewrite, uint32_t c)
 {
     uint8_t bytes[4];
     int len = charset_encode(&rewrite->charset, c, bytes);
@@ -88,69 +87,71 @@ static bool put_char(struct rewrite *rewrite, uint32_t c)
 
     if (len == 0) {
         return rewrite_fail(
-            rewrite, "%s of the new path is not in the file's encoding, %s", rewrite_name(c, name),
-            rewrite->charset.name);
+            rewrite, "the character %s of the new path is not in the file's encoding, %s",
+            rewrite_format_char_for_error(c, name), rewrite->charset.name);
     }
-    return rewrite_out(rewrite, bytes, (size_t)len);
+    return rewrite_write_raw(rewrite, bytes, (size_t)len);
 }
 
-static bool put_word(struct rewrite *rewrite, const char *word)
+static bool write_encoded_ascii(struct rewrite *rewrite, const char *word)
 {
     bool ok = true;
 
     for (; ok && *word != '\0'; word++) {
-        ok = put_char(rewrite, (uint8_t)*word);
+        ok = write_encoded_char(rewrite, (uint8_t)*word);
     }
     return ok;
 }
 
-bool rewrite_put(struct rewrite *rewrite, const char *text, enum value_kind kind)
+bool rewrite_write_escaped(struct rewrite *rewrite, const char *text, enum value_kind kind)
 {
     bool ok = true;
 
     if (kind == VALUE_CDATA && strstr(text, "]]>") != NULL) {
-        return rewrite_fail(rewrite, "the new path has \"]]>\", and CDATA ends there");
+        return rewrite_fail(
+            rewrite, "the new path contains \"]]>\", which is not allowed in a CDATA section");
     }
     while (ok && *text != '\0') {
-        uint32_t c = rewrite_utf8(&text);
+        uint32_t c = rewrite_decode_utf8(&text);
 
         if (kind == VALUE_JSON && (c == '\\' || c == '"')) {
-            ok = put_char(rewrite, '\\') && put_char(rewrite, c);
+            ok = write_encoded_char(rewrite, '\\') && write_encoded_char(rewrite, c);
         } else if (kind == VALUE_XML && strchr("&<>\"'", (int)(c < 0x80 ? c : 'x')) != NULL) {
-            ok = put_word(
+            ok = write_encoded_ascii(
                 rewrite, c == '&'   ? "&amp;"
                          : c == '<' ? "&lt;"
                          : c == '>' ? "&gt;"
                          : c == '"' ? "&quot;"
                                     : "&apos;");
         } else {
-            ok = put_char(rewrite, c);
+            ok = write_encoded_char(rewrite, c);
         }
     }
     return ok;
 }
 
-/* ---- In ---------------------------------------------------------------------------------- */
+/* ---- Input ------------------------------------------------------------------------------- */
 
-static bool rewrite_give(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+static bool pass_char_to_parser(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
-    return rewrite->format == REWRITE_XML ? xml_char(rewrite, c, raw, len)
-                                          : json_char(rewrite, c, raw, len);
+    return rewrite->format == REWRITE_XML ? xml_parse_char(rewrite, c, raw, len)
+                                          : json_parse_char(rewrite, c, raw, len);
 }
 
-static bool is_wide(const struct rewrite *rewrite)
+static bool is_utf16(const struct rewrite *rewrite)
 {
     return rewrite->charset.kind == CHARSET_UTF16LE || rewrite->charset.kind == CHARSET_UTF16BE;
 }
 
-static bool wrong_bytes(struct rewrite *rewrite, const uint8_t *at)
+static bool fail_invalid_byte(struct rewrite *rewrite, const uint8_t *at)
 {
     return rewrite_fail(
         rewrite, "the byte %02X is not in the file's encoding, %s", *at, rewrite->charset.name);
 }
 
-/* What was left of the last piece, and as much of this one as completes its character. */
-static bool use_carry(struct rewrite *rewrite, const uint8_t **at, const uint8_t *end)
+/* Completes the character that the previous chunk left incomplete, and parses it. */
+static bool parse_char_split_across_chunks(
+    struct rewrite *rewrite, const uint8_t **at, const uint8_t *end)
 {
     while (rewrite->n_carry > 0 && *at < end) {
         uint32_t c = 0;
@@ -158,23 +159,23 @@ static bool use_carry(struct rewrite *rewrite, const uint8_t **at, const uint8_t
 
         rewrite->carry[rewrite->n_carry++] = *(*at)++;
         len = charset_decode(&rewrite->charset, rewrite->carry, rewrite->n_carry, &c);
-        if (len == CHARSET_WRONG) {
-            return wrong_bytes(rewrite, rewrite->carry);
+        if (len == CHARSET_INVALID) {
+            return fail_invalid_byte(rewrite, rewrite->carry);
         }
         if (len > 0) {
             rewrite->n_carry = 0;
-            if (!rewrite_give(rewrite, c, rewrite->carry, (size_t)len)) {
+            if (!pass_char_to_parser(rewrite, c, rewrite->carry, (size_t)len)) {
                 return false;
             }
-            rewrite->line += c == '\n'; /* the piece counts its own only */
+            rewrite->line += c == '\n'; /* a newline split across chunks is counted only here */
         }
     }
     return true;
 }
 
-static bool use_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
+static bool parse_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
-    bool wide = is_wide(rewrite), is_xml = rewrite->format == REWRITE_XML;
+    bool wide = is_utf16(rewrite), is_xml = rewrite->format == REWRITE_XML;
     int64_t base = rewrite->offset;
 
     rewrite->piece = at;
@@ -184,7 +185,8 @@ static bool use_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t 
 
         if (!wide) {
             rewrite->now = at;
-            at = is_xml ? xml_run(rewrite, at, end) : json_run(rewrite, at, end);
+            at = is_xml ? xml_copy_ordinary_bytes(rewrite, at, end)
+                        : json_copy_ordinary_bytes(rewrite, at, end);
             if (at == NULL) {
                 return false;
             }
@@ -195,15 +197,15 @@ static bool use_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t 
         rewrite->now = at;
         rewrite->offset = base + (at - rewrite->piece);
         len = charset_decode(&rewrite->charset, at, (size_t)(end - at), &c);
-        if (len == CHARSET_WRONG) {
-            return wrong_bytes(rewrite, at);
+        if (len == CHARSET_INVALID) {
+            return fail_invalid_byte(rewrite, at);
         }
         if (len == 0) {
             rewrite->n_carry = (size_t)(end - at);
             memcpy(rewrite->carry, at, rewrite->n_carry);
             break;
         }
-        if (!rewrite_give(rewrite, c, at, (size_t)len)) {
+        if (!pass_char_to_parser(rewrite, c, at, (size_t)len)) {
             return false;
         }
         at += len;
@@ -211,26 +213,27 @@ static bool use_chars(struct rewrite *rewrite, const uint8_t *at, const uint8_t 
     return true;
 }
 
-static bool use(struct rewrite *rewrite, const uint8_t *bytes, size_t len)
+static bool parse_chunk(struct rewrite *rewrite, const uint8_t *bytes, size_t len)
 {
     const uint8_t *at = bytes, *end = bytes + len;
-    bool ok = use_carry(rewrite, &at, end);
+    bool ok = parse_char_split_across_chunks(rewrite, &at, end);
     int64_t base = rewrite->count.bytes_in;
 
     rewrite->offset = base + (at - bytes);
-    ok = ok && use_chars(rewrite, at, end);
+    ok = ok && parse_chars(rewrite, at, end);
     if (rewrite->piece != NULL) {
-        rewrite->line += charset_lines(&rewrite->charset, at, (size_t)(end - at));
+        rewrite->line += charset_count_newlines(&rewrite->charset, at, (size_t)(end - at));
     }
     rewrite->piece = NULL;
     rewrite->count.bytes_in = base + (int64_t)len;
     return ok;
 }
 
-/* ---- The begin --------------------------------------------------------------------------- */
+/* ---- Start of the file ------------------------------------------------------------------- */
 
-/* `bytes` after the head that was kept. */
-static bool rewrite_begin(struct rewrite *rewrite, const uint8_t **bytes, size_t *len, bool ended)
+/* Buffers the first bytes until the format is known, then parses them. Advances `*bytes`. */
+static bool parse_file_start(
+    struct rewrite *rewrite, const uint8_t **bytes, size_t *len, bool ended)
 {
     size_t room = HEAD_MAX - rewrite->n_head, some = *len < room ? *len : room, mark;
     uint8_t head[HEAD_MAX];
@@ -240,16 +243,17 @@ static bool rewrite_begin(struct rewrite *rewrite, const uint8_t **bytes, size_t
     rewrite->n_head += some;
     *bytes += some;
     *len -= some;
-    if (!head_decide(rewrite, ended, &more)) {
+    if (!head_detect_format(rewrite, ended, &more)) {
         return more;
     }
-    mark = is_wide(rewrite) ? 2 : memcmp(rewrite->head, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
+    mark = is_utf16(rewrite) ? 2 : memcmp(rewrite->head, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
     memcpy(head, rewrite->head, rewrite->n_head);
     rewrite->count.bytes_in = (int64_t)mark;
-    return rewrite_out(rewrite, head, mark) && use(rewrite, head + mark, rewrite->n_head - mark);
+    return rewrite_write_raw(rewrite, head, mark) &&
+           parse_chunk(rewrite, head + mark, rewrite->n_head - mark);
 }
 
-/* ---- The calls --------------------------------------------------------------------------- */
+/* ---- Public interface -------------------------------------------------------------------- */
 
 enum baton_err rewrite_feed(
     struct rewrite *rewrite, const char *bytes, size_t len, struct baton_error *error)
@@ -259,14 +263,15 @@ enum baton_err rewrite_feed(
 
     rewrite->error = error;
     if (rewrite->failed != BATON_OK) {
-        return baton_fail(error, rewrite->failed, "the rewrite has already failed");
+        return baton_fail(
+            error, rewrite->failed, "the path rewrite can't continue after an earlier error");
     }
-    sha256_add(rewrite->sha_in, bytes, len);
+    EVP_DigestUpdate(rewrite->sha_in, bytes, len);
     if (!rewrite->decided) {
-        ok = rewrite_begin(rewrite, &at, &len, false);
+        ok = parse_file_start(rewrite, &at, &len, false);
     }
     if (ok && len > 0) {
-        ok = use(rewrite, at, len);
+        ok = parse_chunk(rewrite, at, len);
     }
     return ok ? BATON_OK : rewrite->failed;
 }
@@ -280,37 +285,39 @@ enum baton_err rewrite_end(
 
     rewrite->error = error;
     if (rewrite->failed != BATON_OK) {
-        return baton_fail(error, rewrite->failed, "the rewrite has already failed");
+        return baton_fail(
+            error, rewrite->failed, "the path rewrite can't continue after an earlier error");
     }
     if (!rewrite->decided) {
-        ok = rewrite_begin(rewrite, &nothing, &len, true);
+        ok = parse_file_start(rewrite, &nothing, &len, true);
     }
     if (ok && rewrite->n_carry > 0) {
-        ok = rewrite_fail(rewrite, "it ends in the middle of a character");
+        ok = rewrite_fail(rewrite, "unexpected end of file inside a character");
     }
-    ok = ok && (rewrite->format == REWRITE_XML ? xml_end(rewrite) : json_end(rewrite)) &&
-         flush(rewrite);
+    ok = ok &&
+         (rewrite->format == REWRITE_XML ? xml_check_complete(rewrite)
+                                         : json_check_complete(rewrite)) &&
+         flush_output(rewrite);
     if (!ok) {
         return rewrite->failed;
     }
     sha256_end(rewrite->sha_in, rewrite->count.sha256_in);
     sha256_end(rewrite->sha_out, rewrite->count.sha256_out);
-    rewrite->failed = BATON_INVALID; /* nothing more may come */
+    rewrite->failed = BATON_INVALID; /* reject any further input */
     *count = rewrite->count;
     return BATON_OK;
 }
 
-/* ---- Life -------------------------------------------------------------------------------- */
+/* ---- Setup and cleanup ------------------------------------------------------------------- */
 
-static bool is_utf8(const char *text)
+bool rewrite_is_printable_utf8(const char *text)
 {
-    static const struct charset utf8 = {.kind = CHARSET_UTF8};
     size_t left = strlen(text);
     uint32_t c;
     int len;
 
     for (; left > 0; text += len, left -= (size_t)len) {
-        len = charset_decode(&utf8, (const uint8_t *)text, left, &c);
+        len = charset_decode(&charset_utf8, (const uint8_t *)text, left, &c);
         if (len <= 0 || c < 0x20) {
             return false;
         }
@@ -318,8 +325,8 @@ static bool is_utf8(const char *text)
     return true;
 }
 
-/* Without slashes at its end. */
-static size_t stem(const char *text)
+/* Returns the length of a path without its trailing slashes. */
+static size_t length_without_trailing_slashes(const char *text)
 {
     size_t len = strlen(text);
 
@@ -329,26 +336,27 @@ static size_t stem(const char *text)
     return len;
 }
 
-static void take_path(struct rule *rule, const char *path)
+static void set_rule_prefix(struct rule *rule, const char *path)
 {
-    const char *at = path, *end = path + stem(path);
+    const char *at = path, *end = path + length_without_trailing_slashes(path);
 
-    rule->exact = path[0] == '/' && path[1] != '/'; /* "//server/share" is Windows' */
+    rule->exact = path[0] == '/' && path[1] != '/'; /* "//server/share" is a UNC path */
     while (at < end) {
-        uint32_t c = rewrite_utf8(&at);
+        uint32_t c = rewrite_decode_utf8(&at);
 
-        rule->from[rule->n++] = c == '\\' ? '/' : rule->exact ? c : fold(c);
+        rule->from[rule->n++] = c == '\\' ? '/' : rule->exact ? c : fold_case(c);
     }
 }
 
-/* "/srv" that becomes "/srv/mail" is not to become "/srv/mail/mail" when it is done again: what is
- * so already stays. So does all where both are one path. */
-static void take_same(struct rewrite *rewrite, struct rule *rule, const char *to)
+/* Makes the rewrite idempotent. For a rule from "/srv" to "/srv/mail", adds a rule that leaves
+ * "/srv/mail" unchanged. A rule from a path to itself replaces nothing. */
+static void add_rule_against_double_rewrite(
+    struct rewrite *rewrite, struct rule *rule, const char *to)
 {
     struct rule *same = &rewrite->rule[rewrite->n_rules];
     bool begins;
 
-    take_path(same, to);
+    set_rule_prefix(same, to);
     begins = same->n >= rule->n &&
              memcmp(same->from, rule->from, (size_t)rule->n * sizeof rule->from[0]) == 0;
     if (begins && same->n == rule->n) {
@@ -362,16 +370,18 @@ static void take_same(struct rewrite *rewrite, struct rule *rule, const char *to
     }
 }
 
-static enum baton_err take_rule(
+static enum baton_err add_rewrite_rule(
     struct rewrite *rewrite, const struct rewrite_rule *from, struct baton_error *error)
 {
     struct rule *rule = &rewrite->rule[rewrite->n_rules];
     bool forward, back;
 
-    if (from->from == NULL || from->to == NULL || !is_utf8(from->from) || !is_utf8(from->to)) {
+    if (from->from == NULL || from->to == NULL || !rewrite_is_printable_utf8(from->from) ||
+        !rewrite_is_printable_utf8(from->to)) {
         return baton_fail(error, BATON_INVALID, "a path to rewrite is not valid UTF-8");
     }
-    if (stem(from->from) == 0 || stem(from->to) == 0) {
+    if (length_without_trailing_slashes(from->from) == 0 ||
+        length_without_trailing_slashes(from->to) == 0) {
         return baton_fail(
             error, BATON_INVALID, "a path to rewrite is empty: \"%.200s\" to \"%.200s\"",
             from->from, from->to);
@@ -379,14 +389,14 @@ static enum baton_err take_rule(
     if (strlen(from->from) >= RULE_CHARS_MAX || strlen(from->to) >= RULE_CHARS_MAX) {
         return baton_fail(error, BATON_LIMIT, "a path to rewrite is too long");
     }
-    take_path(rule, from->from);
-    rule->to = memory_zeroed(1, strlen(from->to) + 1);
-    memcpy(rule->to, from->to, stem(from->to));
+    set_rule_prefix(rule, from->from);
+    rule->to = memory_calloc(1, strlen(from->to) + 1);
+    memcpy(rule->to, from->to, length_without_trailing_slashes(from->to));
     forward = strchr(from->to, '/') != NULL;
     back = strchr(from->to, '\\') != NULL;
     rule->slash = forward == back ? 0 : forward ? '/' : '\\';
     rewrite->n_rules++;
-    take_same(rewrite, rule, from->to);
+    add_rule_against_double_rewrite(rewrite, rule, from->to);
     return BATON_OK;
 }
 
@@ -401,8 +411,8 @@ enum baton_err rewrite_new(
     if (n_rules < 0 || n_rules > RULES_MAX) {
         return baton_fail(error, BATON_LIMIT, "more than %d paths to rewrite", RULES_MAX);
     }
-    rewrite = memory_zeroed(1, sizeof *rewrite);
-    rewrite->rule = memory_zeroed(2 * (size_t)n_rules + 1, sizeof *rewrite->rule);
+    rewrite = memory_calloc(1, sizeof *rewrite);
+    rewrite->rule = memory_calloc(2 * (size_t)n_rules + 1, sizeof *rewrite->rule);
     rewrite->format = format;
     rewrite->sink = sink;
     rewrite->arg = arg;
@@ -413,7 +423,7 @@ enum baton_err rewrite_new(
         err = baton_fail(error, BATON_IO, "OpenSSL has no SHA-256");
     }
     for (i = 0; i < n_rules && err == BATON_OK; i++) {
-        err = take_rule(rewrite, &rules[i], error);
+        err = add_rewrite_rule(rewrite, &rules[i], error);
     }
     if (err != BATON_OK) {
         rewrite_free(rewrite);
@@ -435,8 +445,8 @@ void rewrite_free(struct rewrite *rewrite)
         memory_free(rewrite->rule[i].to);
     }
     memory_free(rewrite->rule);
-    sha256_free(rewrite->sha_in);
-    sha256_free(rewrite->sha_out);
+    EVP_MD_CTX_free(rewrite->sha_in);
+    EVP_MD_CTX_free(rewrite->sha_out);
     prefix_fini(rewrite);
     memory_free(rewrite);
 }

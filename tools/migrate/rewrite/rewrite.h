@@ -1,22 +1,21 @@
-/* Path prefixes in the files of a service, rewritten; everything else stays byte for byte.
+/* Rewrites path prefixes in a service's files, and preserves everything else byte for byte.
  *
- * A file comes in pieces of any size and goes out in pieces, in flat memory. In XML the prefixes
- * are looked for in text, CDATA and attribute values, in JSON in strings; never in comments, names,
- * processing instructions. A prefix matches without regard to case, with either slash, and only as
- * whole path components: "E:\Mail" is in "e:/mail/Domains", not in "E:\Mail2" nor "E:\Mail 2". What
- * comes after it keeps its slashes, unless `to` has one kind only: then the rest of that path has
- * it too. Character references, entities of XML and escapes of JSON are understood in what is
- * compared and written where what is put in needs them. Where `to` is below `from`, what begins
- * with `to` stays, and all does where both are one path: done twice is done once.
+ * The file is streamed in chunks of any size, in constant memory. Prefixes are matched in XML text,
+ * CDATA and attribute values, and in JSON strings; never in comments, names or processing
+ * instructions. A match ignores case and the kind of slash, and covers whole path components:
+ * "E:\Mail" matches in "e:/mail/Domains", but not in "E:\Mail2" or "E:\Mail 2". The rest of the
+ * path keeps its slashes, unless `to` uses only one kind, which is then used throughout. XML
+ * references and JSON escapes are decoded for matching, and written where the replacement needs
+ * them. Rewriting is idempotent: if `to` is below `from` or equal to it, paths that start with `to`
+ * are unchanged.
  *
- * Encodings: UTF-8 with and without a BOM, UTF-16 with one, US-ASCII, and the single-byte ones of
- * Windows, ISO 8859 and DOS that an XML declaration names. Encoding, BOM, line ends and comments
- * stay.
+ * Encodings: UTF-8 with or without a BOM, UTF-16 with a BOM, US-ASCII, and the single-byte Windows,
+ * ISO 8859 and DOS encodings if an XML declaration names them. Encoding, BOM, line endings and
+ * comments are preserved.
  *
- * Refused, with the line: a DOCTYPE (so no entities of its own, none from outside), what is not
- * well-formed, what ends in the middle, bytes that the encoding does not have, a `to` that can't be
- * written in it, other encodings. Pure: nothing is read or written here.
- */
+ * Errors, reported with the line number: a DOCTYPE (hence no custom or external entities),
+ * malformed or truncated input, bytes that are invalid in the encoding, a `to` that the encoding
+ * can't represent, and other encodings. This module does no I/O. */
 #ifndef BATON_MIGRATE_REWRITE_REWRITE_H
 #define BATON_MIGRATE_REWRITE_REWRITE_H
 
@@ -29,12 +28,12 @@
 struct rewrite;
 
 enum rewrite_format {
-    REWRITE_AUTO = 0, /* by the first character that is no blank: '<' or another */
+    REWRITE_AUTO = 0, /* XML if the first non-blank character is '<', else JSON */
     REWRITE_XML,
     REWRITE_JSON
 };
 
-struct rewrite_rule { /* UTF-8; the longest `from` that matches wins */
+struct rewrite_rule { /* replaces the path prefix `from` by `to`; the longest match wins */
     const char *from, *to;
 };
 
@@ -43,44 +42,45 @@ struct rewrite_count {
     char sha256_in[65], sha256_out[65];
 };
 
-/* False ends the rewriting: then rewrite_feed and rewrite_end return BATON_IO. */
+/* Receives output. If it returns false, rewrite_feed and rewrite_end fail with BATON_IO. */
 typedef bool rewrite_sink_fn(void *arg, const char *bytes, size_t len);
 
-/* Rules are copied. BATON_INVALID: a rule that is empty or no UTF-8. */
+/* Creates a rewriter with a copy of the rules. An empty or non-UTF-8 rule is BATON_INVALID. */
 enum baton_err rewrite_new(
     const struct rewrite_rule *rules, int n_rules, enum rewrite_format format,
     rewrite_sink_fn *sink, void *arg, struct rewrite **out, struct baton_error *error);
-/* After an error no more may be fed. The error says the line, not the file. */
+/* Feeds a chunk of input. An error is final; its text names the line, but not the file. */
 enum baton_err rewrite_feed(
     struct rewrite *rewrite, const char *bytes, size_t len, struct baton_error *error);
 enum baton_err rewrite_end(
     struct rewrite *rewrite, struct rewrite_count *count, struct baton_error *error);
 void rewrite_free(struct rewrite *rewrite);
 
-#define REWRITE_DRIVE_MAX 512 /* bytes, with the zero at its end; a longer path is cut */
+#define REWRITE_DRIVE_MAX 512 /* bytes including the NUL; a longer path is truncated */
 
-/* A path with a drive letter, "D:\Mail\Domains", or of Linux, in UTF-8. */
+/* Receives an absolute Windows path ("D:\Mail\Domains") or Linux path, in UTF-8. */
 typedef void rewrite_drive_fn(void *arg, const char *path);
 
-/* Before the first piece: tell of each such path that stays as it is and that no rule begins with.
- * So a rule from a path to itself says that it is meant to stay. */
-void rewrite_tell_drives(
-    struct rewrite *rewrite, bool linux_paths, rewrite_drive_fn *tell, void *arg);
+/* Registers a callback for each absolute path that no rule matches. A rule from a path to itself
+ * suppresses the report. Must be called before the first chunk is fed. */
+void rewrite_set_unmatched_path_callback(
+    struct rewrite *rewrite, bool linux_paths, rewrite_drive_fn *on_path, void *arg);
 
 /* ---- failoverConfig.xml ------------------------------------------------------------------ */
 
-struct failover_settings { /* NULL: not there, or not to be changed */
+struct failover_settings { /* contents of failoverConfig.xml; NULL: missing or unchanged */
     char *shared_system_files_path, *failover_ip_address;
-    int is_enabled; /* 1: True, 0: False, -1: as NULL above */
+    int is_enabled; /* 1: True, 0: False, -1: missing, or not to be changed */
 };
 
-/* Found by local name at any depth; one that is there twice is refused. Strings are malloc'd. */
+/* Reads the settings of SmarterMail's failoverConfig.xml, at any depth and in any namespace. A
+ * duplicate is an error. Strings are malloc'd. */
 enum baton_err failover_config_read(
     const char *text, size_t len, struct failover_settings *out, struct baton_error *error);
 void failover_config_fini(struct failover_settings *settings);
 
-/* The text with these settings, malloc'd; all else byte for byte. One that is missing is added at
- * the end of the root element; an empty text becomes a whole file. */
+/* Stores in `*out` a malloc'd copy of `text` in which only the given settings are changed. A
+ * missing setting is added at the end of the root element; an empty `text` yields a new file. */
 enum baton_err failover_config_edit(
     const char *text, size_t len, const struct failover_settings *settings, char **out,
     size_t *out_len, struct baton_error *error);

@@ -1,4 +1,4 @@
-/* What xml.c, the markup, and xml_text.c, the values, share. */
+/* Declarations shared by xml.c, which parses markup, and xml_text.c, which parses values. */
 #ifndef BATON_MIGRATE_REWRITE_XML_INTERNAL_H
 #define BATON_MIGRATE_REWRITE_XML_INTERNAL_H
 
@@ -13,7 +13,7 @@ enum xml_state {
     IN_INSTRUCTION,
     IN_CDATA,
     IN_NAME,
-    IN_TAG, /* after its name, or a blank */
+    IN_TAG, /* in a start tag, after white space */
     IN_ATTRIBUTE,
     AFTER_ATTRIBUTE,
     WANT_QUOTE,
@@ -25,23 +25,21 @@ enum xml_state {
     IN_REFERENCE,
 };
 
-static inline bool is_blank(uint32_t c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
-/* Names are compared by a hash, FNV-1a. */
+/* Element and attribute names are compared by their FNV-1a hash. */
 #define XML_NAME_START UINT64_C(0xcbf29ce484222325)
 #define XML_NAME_PRIME UINT64_C(0x100000001b3)
 
-bool xml_is_char(uint32_t c);
-/* Fails, with the character and where it is. */
-bool xml_unexpected(struct rewrite *rewrite, uint32_t c, const char *where);
+bool xml_is_allowed_char(uint32_t c);
+/* Sets a "not well-formed" error that names the character and its context. Returns false. */
+bool xml_fail_unexpected(struct rewrite *rewrite, uint32_t c, const char *where);
 
-/* A character in the state of that name. */
-bool xml_text(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-bool xml_value(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-bool xml_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
-bool xml_reference(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
+/* These functions each parse one character of XML, in the parser state that their name
+ * indicates. */
+bool xml_parse_text(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
+bool xml_parse_attribute_value_char(
+    struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
+bool xml_parse_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
+bool xml_parse_entity_reference_char(
+    struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len);
 
 #endif

@@ -1,25 +1,26 @@
-/* The values of XML: text, CDATA, attributes, and the references in them. */
+/* Parses XML values: text, CDATA, attribute values, and the references in them. */
 #include "xml_internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* 2.2 */
-bool xml_is_char(uint32_t c)
+/* Returns true if XML allows the character (XML 1.0, section 2.2). */
+bool xml_is_allowed_char(uint32_t c)
 {
     return c >= 0x20 ? c != 0xFFFE && c != 0xFFFF && !(c >= 0xD800 && c < 0xE000) && c <= 0x10FFFF
                      : is_blank(c) && c != 0;
 }
 
-bool xml_unexpected(struct rewrite *rewrite, uint32_t c, const char *where)
+bool xml_fail_unexpected(struct rewrite *rewrite, uint32_t c, const char *where)
 {
     char name[16];
 
-    return rewrite_fail(rewrite, "not well-formed: %s %s", rewrite_name(c, name), where);
+    return rewrite_fail(
+        rewrite, "not well-formed: %s %s", rewrite_format_char_for_error(c, name), where);
 }
 
-/* "]]" may be the end of it, and is none of the value then. */
-bool xml_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+/* Parses a character of CDATA. "]]" is buffered, because it may start the terminator "]]>". */
+bool xml_parse_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     struct xml *xml = &rewrite->xml;
     struct unit *held = &xml->held;
@@ -28,21 +29,22 @@ bool xml_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t l
     if (c == '>' && xml->brackets == 2) {
         xml->state = IN_TEXT;
         xml->brackets = 0;
-        if (!prefix_close(rewrite) || !rewrite_out(rewrite, held->raw, held->len)) {
+        if (!prefix_flush_at_value_end(rewrite) ||
+            !rewrite_write_raw(rewrite, held->raw, held->len)) {
             return false;
         }
-        prefix_open(rewrite, VALUE_XML);
-        return rewrite_out(rewrite, raw, len);
+        prefix_begin_value(rewrite, VALUE_XML);
+        return rewrite_write_raw(rewrite, raw, len);
     }
-    while (xml->brackets > (c == ']')) { /* of three the first is text */
-        if (!prefix_char(rewrite, ']', held->raw, one)) {
+    while (xml->brackets > (c == ']')) { /* in "]]]", the first bracket is text */
+        if (!prefix_feed_char(rewrite, ']', held->raw, one)) {
             return false;
         }
         xml->brackets--;
     }
     if (c != ']') {
         held->len = 0;
-        return prefix_char(rewrite, c, raw, len);
+        return prefix_feed_char(rewrite, c, raw, len);
     }
     held->len = (uint8_t)(one * (size_t)xml->brackets);
     memcpy(held->raw + held->len, raw, len);
@@ -51,7 +53,7 @@ bool xml_cdata(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t l
     return true;
 }
 
-static bool begin_reference(struct rewrite *rewrite, const uint8_t *raw, size_t len)
+static bool begin_entity_reference(struct rewrite *rewrite, const uint8_t *raw, size_t len)
 {
     struct xml *xml = &rewrite->xml;
 
@@ -63,46 +65,48 @@ static bool begin_reference(struct rewrite *rewrite, const uint8_t *raw, size_t 
     return true;
 }
 
-bool xml_text(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+bool xml_parse_text(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     struct xml *xml = &rewrite->xml;
 
     if (c == '<') {
         xml->state = AFTER_LESS;
         xml->tag_at = rewrite->offset;
-        return prefix_close(rewrite) && rewrite_out(rewrite, raw, len);
+        return prefix_flush_at_value_end(rewrite) && rewrite_write_raw(rewrite, raw, len);
     }
     if (xml->depth == 0) {
-        return is_blank(c) ? rewrite_out(rewrite, raw, len)
-                           : xml_unexpected(rewrite, c, "outside of the root element");
+        return is_blank(c)
+                   ? rewrite_write_raw(rewrite, raw, len)
+                   : xml_fail_unexpected(rewrite, c, "is not allowed outside the XML root element");
     }
     if (c == '&') {
         xml->brackets = 0;
-        return begin_reference(rewrite, raw, len);
+        return begin_entity_reference(rewrite, raw, len);
     }
     if (c == '>' && xml->brackets >= 2) {
         return rewrite_fail(rewrite, "not well-formed: \"]]>\" in text");
     }
     xml->brackets = c == ']' ? xml->brackets + 1 : 0;
-    return prefix_char(rewrite, c, raw, len);
+    return prefix_feed_char(rewrite, c, raw, len);
 }
 
-bool xml_value(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+bool xml_parse_attribute_value_char(
+    struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     struct xml *xml = &rewrite->xml;
 
     if (c == xml->quote) {
         xml->state = AFTER_VALUE;
-        return prefix_close(rewrite) && rewrite_out(rewrite, raw, len);
+        return prefix_flush_at_value_end(rewrite) && rewrite_write_raw(rewrite, raw, len);
     }
     if (c == '<') {
-        return xml_unexpected(rewrite, c, "in an attribute");
+        return xml_fail_unexpected(rewrite, c, "in an attribute");
     }
-    return c == '&' ? begin_reference(rewrite, raw, len) : prefix_char(rewrite, c, raw, len);
+    return c == '&' ? begin_entity_reference(rewrite, raw, len)
+                    : prefix_feed_char(rewrite, c, raw, len);
 }
 
-/* What a reference stands for; 0: nothing. */
-static uint32_t referred(const char *name)
+uint32_t xml_decode_reference(const char *name)
 {
     static const struct {
         const char *name;
@@ -131,13 +135,14 @@ static uint32_t referred(const char *name)
             return 0;
         }
     }
-    return xml_is_char(c) ? c : 0;
+    return xml_is_allowed_char(c) ? c : 0;
 }
 
-bool xml_reference(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
+bool xml_parse_entity_reference_char(
+    struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size_t len)
 {
     struct xml *xml = &rewrite->xml;
-    uint32_t meant;
+    uint32_t decoded;
 
     memcpy(xml->held.raw + xml->held.len, raw, len);
     xml->held.len = (uint8_t)(xml->held.len + len);
@@ -149,16 +154,17 @@ bool xml_reference(struct rewrite *rewrite, uint32_t c, const uint8_t *raw, size
         return true;
     }
     xml->reference[xml->n_reference] = '\0';
-    meant = referred(xml->reference);
-    if (meant == 0) {
+    decoded = xml_decode_reference(xml->reference);
+    if (decoded == 0) {
         return rewrite_fail(rewrite, "&%s; is not a known entity", xml->reference);
     }
     xml->state = xml->back;
-    return prefix_char(rewrite, meant, xml->held.raw, xml->held.len);
+    return prefix_feed_char(rewrite, decoded, xml->held.raw, xml->held.len);
 }
 
-/* The same for a name, which is hashed. */
-static const uint8_t *name_run(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
+/* Fast path: copies the ASCII characters of a name to the output, and updates the name's hash. */
+static const uint8_t *copy_name_chars(
+    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
     const uint8_t *from = at;
     uint64_t name = rewrite->xml.name;
@@ -167,23 +173,26 @@ static const uint8_t *name_run(struct rewrite *rewrite, const uint8_t *at, const
         name = (name ^ *at++) * XML_NAME_PRIME;
     }
     rewrite->xml.name = name;
-    return at == from || rewrite_out(rewrite, from, (size_t)(at - from)) ? at : NULL;
+    return at == from || rewrite_write_raw(rewrite, from, (size_t)(at - from)) ? at : NULL;
 }
 
-const uint8_t *xml_run(struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
+const uint8_t *xml_copy_ordinary_bytes(
+    struct rewrite *rewrite, const uint8_t *at, const uint8_t *end)
 {
     const struct xml *xml = &rewrite->xml;
 
     switch (xml->state) {
     case IN_TEXT:
-        return xml->depth > 0 && xml->brackets == 0 ? prefix_run(rewrite, at, end, BYTE_XML) : at;
+        return xml->depth > 0 && xml->brackets == 0
+                   ? prefix_copy_nonmatching_bytes(rewrite, at, end, BYTE_XML)
+                   : at;
     case IN_VALUE:
-        return prefix_run(rewrite, at, end, BYTE_XML | BYTE_QUOTE);
+        return prefix_copy_nonmatching_bytes(rewrite, at, end, BYTE_XML | BYTE_QUOTE);
     case IN_NAME:
     case IN_ATTRIBUTE:
-        return xml->watch == NULL ? name_run(rewrite, at, end) : at;
+        return xml->watch == NULL ? copy_name_chars(rewrite, at, end) : at;
     case IN_END_NAME:
-        return xml->watch == NULL && xml->n_tag >= 0 ? name_run(rewrite, at, end) : at;
+        return xml->watch == NULL && xml->n_tag >= 0 ? copy_name_chars(rewrite, at, end) : at;
     default:
         return at;
     }

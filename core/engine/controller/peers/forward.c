@@ -1,73 +1,81 @@
-/* Commands among peers: a pause is put into the store, for all; a move is made by the Baton that
- * owns the group, and a maintenance by the Baton of its server. If that is another one, the
- * command is put into the store and the answer waited for. A forwarded command that nobody takes up
- * is withdrawn, so that it is not done an hour later. */
+/* Routes operator commands in peer mode. A pause is written to the store for all nodes. A move is
+ * executed by the active node, and a maintenance by the node concerned. A command for another node
+ * is written to the store, and its result is awaited. If no node picks the command up in time, it
+ * is withdrawn, so that it can't run an hour later. */
 #include "base/text.h"
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* After a restore of the store: more grants than any one node can have missed. */
+/* Epoch increment after etcd is restored from a backup: more than any node can have missed. */
 #define EPOCH_LEAP 1000
 
-/* ---- Ours, carried out elsewhere ---- */
-
-static void forwarded_tell(struct controller *c, bool refused, const char *text)
+static void report_command_result(struct controller *c, bool refused, const char *text)
 {
-    struct keeper_forwarded *order = &c->keeper->order;
-    struct group_record news = {
+    struct pending_command *forwarding = &c->keeper->forwarding;
+    struct group_record record = {
         .kind = GROUP_REC_ANSWER, .node = GROUP_NOBODY, .outcome = refused ? GROUP_FAIL : GROUP_OK};
 
-    text_copy(news.text, sizeof news.text, text);
-    lease_keeper_drop(c, &order->timer);
-    order->open = false;
+    text_copy(record.text, sizeof record.text, text);
+    controller_cancel_request(c, &forwarding->timer);
+    forwarding->open = false;
     controller_log(
         c, refused ? WORLD_WARNING : WORLD_INFO, GROUP_NOBODY, "command", "%s by %s%s: %s",
-        group_command_name(order->command), order->by, refused ? " was refused" : "", text);
-    controller_tell(c, &news);
+        group_command_name(forwarding->command), forwarding->by, refused ? " was refused" : "",
+        text);
+    controller_log_and_dispatch_record(c, &record);
 }
 
-static void command_stored(void *arg, uint64_t request, const struct world_result *result)
+static void report_etcd_write_failure(struct controller *c, const struct world_result *result)
 {
-    struct controller *c = arg;
-    struct keeper_forwarded *order = &c->keeper->order;
     char text[GROUP_TEXT_MAX];
 
-    (void)request;
-    order->request = 0;
-    if (result->outcome == WORLD_OK) {
-        forwarded_tell(
-            c, false,
-            order->command == GROUP_CMD_CONFIRM_STOPPED
-                ? "the server is recorded as gone: no change of the configuration waits for it"
-            : order->command == GROUP_CMD_PAUSE ? "the group is paused on all nodes"
-                                                : "the group is resumed on all nodes");
-        return;
-    }
     snprintf(
-        text, sizeof text, "the store %s: %.160s",
-        result->outcome == WORLD_FAIL ? "says no"
-                                      : "does not answer, so check whether the command took effect",
+        text, sizeof text, "%s: %.160s",
+        result->outcome == WORLD_FAIL
+            ? "etcd refused the command"
+            : "etcd does not answer, so check whether the command took effect",
         result->detail);
-    forwarded_tell(c, true, text);
+    report_command_result(c, true, text);
 }
 
-static bool is_answered(struct controller *c)
+static void on_pause_or_removal_written(
+    void *arg, uint64_t request, const struct world_result *result)
 {
-    const struct lease_answer *heard = &c->keeper->heard;
-    struct keeper_forwarded *order = &c->keeper->order;
+    struct controller *c = arg;
+    struct pending_command *forwarding = &c->keeper->forwarding;
 
-    if (order->id == 0 || heard->id != order->id ||
-        !(order->open || (order->accepted && heard->refused))) {
+    (void)request;
+    forwarding->request = 0;
+    if (result->outcome == WORLD_OK) {
+        report_command_result(
+            c, false,
+            forwarding->command == GROUP_CMD_CONFIRM_STOPPED
+                ? "the server is recorded as permanently removed: configuration changes no longer "
+                  "wait for it"
+            : forwarding->command == GROUP_CMD_PAUSE ? "the group is paused on all nodes"
+                                                     : "the group is resumed on all nodes");
+    } else {
+        report_etcd_write_failure(c, result);
+    }
+}
+
+static bool report_forwarded_command_result(struct controller *c)
+{
+    const struct lease_answer *last_result = &c->keeper->last_result;
+    struct pending_command *forwarding = &c->keeper->forwarding;
+
+    if (forwarding->id == 0 || last_result->id != forwarding->id ||
+        !(forwarding->open || (forwarding->accepted && last_result->refused))) {
         return false;
     }
-    order->accepted = !heard->refused;
-    forwarded_tell(c, heard->refused, heard->text);
+    forwarding->accepted = !last_result->refused;
+    report_command_result(c, last_result->refused, last_result->text);
     return true;
 }
 
-static void not_taken_up(void *arg, uint64_t request, const struct world_result *result)
+static void on_forward_timeout(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -75,63 +83,57 @@ static void not_taken_up(void *arg, uint64_t request, const struct world_result 
 
     (void)request;
     (void)result;
-    k->order.timer = 0;
+    k->forwarding.timer = 0;
     snprintf(
-        text, sizeof text, "no Baton has taken it up within %lld s; it is withdrawn",
+        text, sizeof text, "no node picked up the command within %lld s, so it was withdrawn",
         (long long)(k->times.ttl_ms / 1000));
     if (k->answer.open.id == 0) {
-        k->answer.open.id = k->answer.handled = k->order.id;
+        k->answer.open.id = k->answer.handled = k->forwarding.id;
         k->answer.open.refused = true;
         snprintf(k->answer.open.text, sizeof k->answer.open.text, "%s", text);
         k->answer.next_ms = 0;
     }
-    forwarded_tell(c, true, text);
-    forward_review(c);
+    report_command_result(c, true, text);
+    forward_send_pending_reply(c);
 }
 
-static void on_forwarded(void *arg, uint64_t request, const struct world_result *result)
+static void on_command_stored_for_peer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
-    char text[GROUP_TEXT_MAX];
 
     (void)request;
-    k->order.request = 0;
+    k->forwarding.request = 0;
     if (result->outcome != WORLD_OK) {
-        snprintf(
-            text, sizeof text, "the store %s: %.160s",
-            result->outcome == WORLD_FAIL
-                ? "says no"
-                : "does not answer, so check whether the command took effect",
-            result->detail);
-        forwarded_tell(c, true, text);
+        report_etcd_write_failure(c, result);
         return;
     }
-    k->order.id = result->value;
-    if (!is_answered(c)) {
-        k->order.timer =
-            lease_keeper_sleep(c, world_now_ms(c->world) + k->times.ttl_ms, not_taken_up);
+    k->forwarding.id = result->value;
+    if (!report_forwarded_command_result(c)) {
+        k->forwarding.timer =
+            lease_keeper_set_timer(c, world_now_ms(c->world) + k->times.ttl_ms, on_forward_timeout);
     }
 }
 
-static void open_order(struct controller *c, const struct group_event *event)
+static void begin_pending_command(struct controller *c, const struct group_event *event)
 {
-    struct keeper_forwarded *order = &c->keeper->order;
+    struct pending_command *forwarding = &c->keeper->forwarding;
 
-    order->open = true;
-    order->accepted = false;
-    order->id = 0;
-    order->command = event->u.operator.command;
+    forwarding->open = true;
+    forwarding->accepted = false;
+    forwarding->id = 0;
+    forwarding->command = event->u.operator.command;
     snprintf(
-        order->by, sizeof order->by, "%.*s on %s", GROUP_NAME_MAX - 1, event->u.operator.by,
-        group_node_name(c->group, c->keeper->self));
+        forwarding->by, sizeof forwarding->by, "%.*s on %s", GROUP_NAME_MAX - 1,
+        event->u.operator.by, group_node_name(c->group, c->keeper->self));
     snprintf(
-        order->reason, sizeof order->reason, "%s",
+        forwarding->reason, sizeof forwarding->reason, "%s",
         event->u.operator.reason != NULL ? event->u.operator.reason : "");
 }
 
-/* Some Baton remembers a later epoch than the store has. */
-static bool store_went_back(const struct group *g)
+/* Returns true if some peer knows a later epoch than etcd, as after a restore from backup. */
+static bool has_etcd_epoch_regressed(const struct group *g)
 {
     for (int i = 0; g->peers != NULL && i < g->n_nodes; i++) {
         if (g->peers->blocked[i] == GROUP_BLOCKED_EPOCH) {
@@ -141,46 +143,49 @@ static bool store_went_back(const struct group *g)
     return g->blocked == GROUP_BLOCKED_EPOCH;
 }
 
-/* A resume raises the epoch of a restored store above all that were granted. That ends the hold on
- * every node, and no epoch is granted twice. */
-static void put_pause(struct controller *c)
+/* Writes a pause or resume to the store. A resume raises the epoch of a restored store above all
+ * granted epochs, which unblocks every node and ensures that no epoch is granted twice. */
+static void write_pause_to_etcd(struct controller *c)
 {
-    struct keeper_forwarded *order = &c->keeper->order;
-    struct world_request request = lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+    struct pending_command *forwarding = &c->keeper->forwarding;
+    struct world_request request =
+        lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
     char why[GROUP_TEXT_MAX];
 
     snprintf(
-        why, sizeof why, "%s%s%.100s", order->by, order->reason[0] != '\0' ? ": " : "",
-        order->reason);
+        why, sizeof why, "%s%s%.100s", forwarding->by, forwarding->reason[0] != '\0' ? ": " : "",
+        forwarding->reason);
     request.acts = true;
     request.u.lease.op = WORLD_LEASE_PAUSE;
-    request.u.lease.why = order->command == GROUP_CMD_PAUSE ? why : NULL;
-    if (order->command == GROUP_CMD_RESUME && store_went_back(c->group)) {
+    request.u.lease.why = forwarding->command == GROUP_CMD_PAUSE ? why : NULL;
+    if (forwarding->command == GROUP_CMD_RESUME && has_etcd_epoch_regressed(c->group)) {
         request.u.lease.epoch = c->group->epoch + EPOCH_LEAP;
     }
-    order->request = world_start(c->world, &request, command_stored, c);
+    forwarding->request =
+        world_start_io_request(c->world, &request, on_pause_or_removal_written, c);
 }
 
-static void put_forwarded(struct controller *c, const struct group_event *event)
+static void write_command_to_etcd(struct controller *c, const struct group_event *event)
 {
-    struct keeper_forwarded *order = &c->keeper->order;
-    struct world_request request = lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
-    struct forwarded_command forwarded = {.command = order->command};
+    struct pending_command *forwarding = &c->keeper->forwarding;
+    struct world_request request =
+        lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+    struct forwarded_command forwarded = {.command = forwarding->command};
 
     forwarded.node = event->u.operator.node;
     forwarded.force = event->u.operator.force;
     forwarded.until_wall_ms = event->u.operator.until_wall_ms;
-    snprintf(forwarded.by, sizeof forwarded.by, "%.*s", GROUP_NAME_MAX - 1, order->by);
-    snprintf(forwarded.reason, sizeof forwarded.reason, "%s", order->reason);
+    snprintf(forwarded.by, sizeof forwarded.by, "%.*s", GROUP_NAME_MAX - 1, forwarding->by);
+    snprintf(forwarded.reason, sizeof forwarded.reason, "%s", forwarding->reason);
     request.acts = true;
     request.u.lease.op = WORLD_LEASE_FORWARD;
     request.u.lease.forwarded = &forwarded;
-    order->request = world_start(c->world, &request, on_forwarded, c);
+    forwarding->request = world_start_io_request(c->world, &request, on_command_stored_for_peer, c);
 }
 
-/* Whose Baton makes a move: the owner's; with no owner that of the target, or of
- * the first one that is healthy. */
-static int mover(const struct controller *c, int target)
+/* Returns the node that executes a move: the owner, else the target, else the first healthy
+ * node. */
+static int find_node_to_execute_move(const struct controller *c, int target)
 {
     const struct lease_keeper *k = c->keeper;
     const struct group *g = c->group;
@@ -197,98 +202,108 @@ static int mover(const struct controller *c, int target)
     return k->self;
 }
 
-/* Whose Baton carries a command out. GROUP_NOBODY: it is not forwarded. */
-static int addressee(const struct controller *c, enum group_command command, int node)
+/* Returns the node that must execute a command, or GROUP_NOBODY if the command is not forwarded. */
+static int find_node_to_execute_command(
+    const struct controller *c, enum group_command command, int node)
 {
     if (command == GROUP_CMD_FAILOVER || command == GROUP_CMD_FAILBACK) {
-        return mover(c, node);
+        return find_node_to_execute_move(c, node);
     }
     return command == GROUP_CMD_MAINTENANCE || command == GROUP_CMD_MAINTAINED ? node
                                                                                : GROUP_NOBODY;
 }
 
-static enum baton_err refuse_second_order(const struct lease_keeper *k, struct baton_error *error)
+static enum baton_err refuse_concurrent_command(
+    const struct lease_keeper *k, struct baton_error *error)
 {
     return baton_fail(
-        error, BATON_REFUSED, "a %s by %s is on its way: wait for its result",
-        group_command_name(k->order.command), k->order.by);
+        error, BATON_REFUSED, "a %s by %s is still pending: wait for its result",
+        group_command_name(k->forwarding.command), k->forwarding.by);
 }
 
-bool controller_awaits_store(const struct controller *controller, enum group_command command)
+bool controller_is_command_pending(const struct controller *controller, enum group_command command)
 {
     const struct lease_keeper *k = controller->keeper;
 
-    return k != NULL && k->order.open && k->order.command == command;
+    return k != NULL && k->forwarding.open && k->forwarding.command == command;
 }
 
-enum baton_err controller_strike_out(
+enum baton_err controller_mark_server_removed(
     struct controller *controller, const char *server, const char *by, const char *reason,
     struct baton_error *error)
 {
     struct lease_keeper *k = controller->keeper;
-    struct group_event event = controller_event(controller, GROUP_EV_OPERATOR);
-    struct world_request request = lease_keeper_request(controller, WORLD_LEASE, k->times.renew_ms);
+    struct group_event event = controller_make_event(controller, GROUP_EV_OPERATOR);
+    struct world_request request =
+        lease_keeper_init_io_request(controller, WORLD_LEASE, k->times.renew_ms);
 
-    if (k->order.open) {
-        return refuse_second_order(k, error);
+    if (k->forwarding.open) {
+        return refuse_concurrent_command(k, error);
     }
     event.u.operator.command = GROUP_CMD_CONFIRM_STOPPED;
     event.u.operator.by = by;
     event.u.operator.reason = reason;
-    open_order(controller, &event);
+    begin_pending_command(controller, &event);
     controller_log(
         controller, WORLD_WARNING, GROUP_NOBODY, "command",
-        "%s says that %.64s is gone for good: %s", k->order.by, server, k->order.reason);
+        "%s declares %.64s permanently removed: %s", k->forwarding.by, server,
+        k->forwarding.reason);
     request.acts = true;
     request.u.lease.op = WORLD_LEASE_STRIKE_OUT;
     request.u.lease.to = server;
-    k->order.request = world_start(controller->world, &request, command_stored, controller);
+    k->forwarding.request = world_start_io_request(
+        controller->world, &request, on_pause_or_removal_written, controller);
     return BATON_OK;
 }
 
-static enum baton_err route_command(
+enum baton_err forward_or_execute_command(
     struct controller *c, const struct group_event *event, struct baton_error *error)
 {
     struct lease_keeper *k = c->keeper;
     enum group_command command = event->u.operator.command;
-    bool pauses = command == GROUP_CMD_PAUSE || (command == GROUP_CMD_RESUME &&
-                                                 (k->snapshot.paused || store_went_back(c->group)));
-    int node = addressee(c, command, event->u.operator.node);
+    bool pauses;
+    int node;
 
-    if (lease_keeper_shadow(c) || !k->snapshot.received ||
-        (!pauses && (node == k->self || node < 0)) ||
-        (command == GROUP_CMD_PAUSE && c->group->paused)) {
-        return controller_feed(c, event, error);
+    if (k == NULL || c->group->shadow || !k->snapshot.received) {
+        return controller_handle_event(c, event, error);
     }
-    if (k->order.open) {
-        return refuse_second_order(k, error);
+    pauses =
+        command == GROUP_CMD_PAUSE ||
+        (command == GROUP_CMD_RESUME && (k->snapshot.paused || has_etcd_epoch_regressed(c->group)));
+    node = find_node_to_execute_command(c, command, event->u.operator.node);
+    if ((!pauses && (node == k->self || node < 0)) ||
+        (command == GROUP_CMD_PAUSE && c->group->paused)) {
+        return controller_handle_event(c, event, error);
+    }
+    if (k->forwarding.open) {
+        return refuse_concurrent_command(k, error);
     }
     if (!pauses && k->snapshot.member[node] == NULL) {
         return baton_fail(
             error, BATON_REFUSED,
-            "the Baton of %s would have to do it, but is silent: check whether batond runs there",
+            "%s must execute this command, but has no lease in etcd: check whether batond runs "
+            "there",
             group_node_name(c->group, node));
     }
     if (!pauses && event->u.operator.force && event->u.operator.reason == NULL) {
-        return controller_feed(c, event, error); /* refused, with what is missing */
+        return controller_handle_event(c, event, error);
     }
-    open_order(c, event);
+    begin_pending_command(c, event);
     if (pauses) {
-        put_pause(c);
+        write_pause_to_etcd(c);
     } else {
-        put_forwarded(c, event);
+        write_command_to_etcd(c, event);
     }
     return BATON_OK;
 }
 
-/* ---- From elsewhere ---- */
-
-static void carry_out(struct controller *c, const struct forwarded_command *forwarded, bool late)
+static void execute_forwarded_command(
+    struct controller *c, const struct forwarded_command *forwarded, bool late)
 {
-    struct keeper_answer *answer = &c->keeper->answer;
-    struct group_event event = controller_event(c, GROUP_EV_OPERATOR);
+    struct command_reply *answer = &c->keeper->answer;
+    struct group_event event = controller_make_event(c, GROUP_EV_OPERATOR);
     struct baton_error error = {BATON_OK, ""};
-    int64_t plan_before = c->group->move.id;
+    int64_t previous_move_id = c->group->move.id;
     enum baton_err err;
 
     event.u.operator.command = forwarded->command;
@@ -299,23 +314,23 @@ static void carry_out(struct controller *c, const struct forwarded_command *forw
     event.u.operator.reason = forwarded->reason[0] != '\0' ? forwarded->reason : NULL;
     err = late ? baton_fail(
                      &error, BATON_REFUSED,
-                     "the request is from before the Baton of %s started: repeat it if you still "
+                     "the command was issued before batond started on %s: repeat it if you still "
                      "want it",
                      group_node_name(c->group, c->keeper->self))
-               : controller_take(c, &event, &error);
+               : controller_pass_event_to_group(c, &event, &error);
     answer->handled = answer->open.id = forwarded->id;
     answer->open.refused = err != BATON_OK;
-    answer->move_id = c->group->move.id != plan_before ? c->group->move.id : 0;
+    answer->move_id = c->group->move.id != previous_move_id ? c->group->move.id : 0;
     answer->cancelled.id = 0;
     answer->next_ms = 0;
     snprintf(
         answer->open.text, sizeof answer->open.text, "%.*s", GROUP_TEXT_MAX - 1,
-        err != BATON_OK ? error.text : "it is being carried out");
+        err != BATON_OK ? error.text : "the command is being executed");
 }
 
-void forward_cancelled(struct controller *c, const char *why)
+void forward_queue_move_cancelled_reply(struct controller *c, const char *why)
 {
-    struct keeper_answer *answer = c->keeper != NULL ? &c->keeper->answer : NULL;
+    struct command_reply *answer = c->keeper != NULL ? &c->keeper->answer : NULL;
 
     if (answer != NULL && answer->move_id == c->group->move.id) {
         answer->cancelled = (struct lease_answer){.id = answer->handled, .refused = true};
@@ -323,32 +338,33 @@ void forward_cancelled(struct controller *c, const char *why)
     }
 }
 
-void forward_heard(struct controller *c, const struct store_snapshot *snapshot, bool first)
+void forward_process_commands_in_etcd(
+    struct controller *c, const struct store_snapshot *snapshot, bool first)
 {
     struct lease_keeper *k = c->keeper;
     const struct forwarded_command *forwarded = &snapshot->forwarded;
 
-    k->heard = snapshot->answer;
-    is_answered(c);
+    k->last_result = snapshot->answer;
+    report_forwarded_command_result(c);
     if (forwarded->id != k->answer.open.id) {
-        k->answer.open.id = 0; /* it is gone */
+        k->answer.open.id = 0; /* the forwarded command was deleted from etcd */
     }
     if (forwarded->id == 0 || forwarded->id == k->answer.handled ||
         forwarded->node >= c->group->n_nodes ||
-        addressee(c, forwarded->command, forwarded->node) != k->self) {
+        find_node_to_execute_command(c, forwarded->command, forwarded->node) != k->self) {
         return;
     }
     controller_log(
-        c, WORLD_INFO, k->self, "command", "%s was asked for by %s%s%s",
+        c, WORLD_INFO, k->self, "command", "%s was requested by %s%s%s",
         group_command_name(forwarded->command), forwarded->by,
         forwarded->reason[0] != '\0' ? ": " : "", forwarded->reason);
-    carry_out(c, forwarded, first);
+    execute_forwarded_command(c, forwarded, first);
 }
 
-static void answer_put(void *arg, uint64_t request, const struct world_result *result)
+static void on_command_result_stored(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_answer *answer = &c->keeper->answer;
+    struct command_reply *answer = &c->keeper->answer;
 
     (void)request;
     answer->request = 0;
@@ -359,10 +375,11 @@ static void answer_put(void *arg, uint64_t request, const struct world_result *r
     }
 }
 
-void forward_review(struct controller *c)
+void forward_send_pending_reply(struct controller *c)
 {
-    struct keeper_answer *answer = &c->keeper->answer;
-    struct world_request request = lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+    struct command_reply *answer = &c->keeper->answer;
+    struct world_request request =
+        lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
 
     if (answer->open.id == 0 && answer->request == 0 && answer->cancelled.id != 0) {
         answer->open = answer->cancelled;
@@ -374,18 +391,5 @@ void forward_review(struct controller *c)
     request.acts = true;
     request.u.lease.op = WORLD_LEASE_ANSWER;
     request.u.lease.answer = &answer->open;
-    answer->request = world_start(c->world, &request, answer_put, c);
-}
-
-void forward_stop(struct controller *c)
-{
-    lease_keeper_drop(c, &c->keeper->order.request);
-    lease_keeper_drop(c, &c->keeper->order.timer);
-    lease_keeper_drop(c, &c->keeper->answer.request);
-}
-
-enum baton_err forward_command(
-    struct controller *c, const struct group_event *event, struct baton_error *error)
-{
-    return c->keeper != NULL ? route_command(c, event, error) : controller_feed(c, event, error);
+    answer->request = world_start_io_request(c->world, &request, on_command_result_stored, c);
 }

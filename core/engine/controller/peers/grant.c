@@ -1,38 +1,40 @@
-/* Steps that the store has to take: a grant to this node or to another one, a release.
+/* The steps that change a group's owner by an etcd transaction: acquire, transfer and release.
  *
- * While one is under way no snapshot is asked for: one that was read before it and heard after it
- * would say the opposite. Where a guardian is to be armed it is armed before the store is asked,
- * so that a baton is never held by a node that could not be stopped. */
+ * etcd is not watched during such a step, because keys that are read before the step and delivered
+ * after it would contradict it. The guardian, if any, is armed before the transaction, so that the
+ * group is never owned by a node that could not be stopped. */
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
 
-bool grant_under_way(const struct controller *c)
+bool grant_is_changing_owner(const struct controller *c)
 {
     return c->keeper != NULL && c->keeper->grant.step != NULL;
 }
 
-static void grant_end(
+static void finish_ownership_change(
     struct controller *c, enum group_outcome outcome, bool shadowed, const char *detail)
 {
-    struct act_step *step = c->keeper->grant.step;
+    struct running_step *step = c->keeper->grant.step;
 
-    c->keeper->grant = (struct keeper_grant){NULL, false};
-    executor_end(step, outcome, shadowed, detail);
-    snapshot_watch(c);
+    c->keeper->grant = (struct grant_state){NULL, false};
+    executor_end_operation_step(step, outcome, shadowed, detail);
+    snapshot_start_etcd_watch(c);
 }
 
-static void grant_answered(void *arg, uint64_t request, const struct world_result *result)
+static void on_ownership_change_reply(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
-    grant_end(arg, (enum group_outcome)result->outcome, result->shadowed, result->detail);
+    finish_ownership_change(
+        arg, (enum group_outcome)result->outcome, result->shadowed, result->detail);
 }
 
-static void grant_ask(struct controller *c)
+static void send_ownership_change_request(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    struct act_step *step = k->grant.step;
-    struct world_request request = lease_keeper_request(c, WORLD_LEASE, k->times.renew_ms);
+    struct running_step *step = k->grant.step;
+    struct world_request request = lease_keeper_init_io_request(c, WORLD_LEASE, k->times.renew_ms);
     bool release = step->kind == GROUP_STEP_RELEASE;
 
     request.acts = true;
@@ -41,39 +43,37 @@ static void grant_ask(struct controller *c)
                                                                : WORLD_LEASE_PASS;
     request.u.lease.epoch = step->ref.epoch + (release ? 0 : 1);
     request.u.lease.to = group_node_name(c->group, c->group->operation.node);
-    request.u.lease.how = group_grant_kind(c->group);
+    request.u.lease.how = group_get_move_kind_for_new_owner(c->group);
     request.u.lease.why =
         c->group->move.kind != GROUP_MOVE_NONE ? c->group->move.why : c->group->operation.row->why;
-    step->request = world_start(c->world, &request, grant_answered, c);
+    step->request = world_start_io_request(c->world, &request, on_ownership_change_reply, c);
 }
 
-void grant_run(struct controller *c, struct act_step *step, const struct group_effect *effect)
+void grant_start_ownership_change(struct controller *c, struct running_step *step)
 {
     struct lease_keeper *k = c->keeper;
 
-    (void)effect;
     k->grant.step = step;
-    k->snapshot.revision = 0;  /* what it was told last is not what it will know then */
-    k->snapshot.waits = false; /* nor does it know what waits for the guardian */
-    snapshot_again(c);
-    if (step->kind == GROUP_STEP_GRANT && c->group->operation.node == k->self &&
-        guardian_control_wanted(c) && !guardian_control_stands_for_service(c)) {
+    k->snapshot.revision = 0;  /* reread etcd's keys after the ownership change */
+    k->snapshot.waits = false; /* discard the etcd state that waits for the guardian */
+    snapshot_restart_etcd_watch(c);
+    if (step->kind == GROUP_STEP_GRANT && c->group->operation.node == k->self && k->guardian &&
+        !guardian_control_guards_service(c)) {
         k->grant.arming = true;
         if (!guardian_control_arm(c)) {
-            k->grant = (struct keeper_grant){NULL, false};
-            step->busy = false;
-            executor_fail_soon(
-                c, &step->ref, GROUP_FAIL, "the store was not asked: the lease is not proven");
-            snapshot_watch(c);
+            k->grant = (struct grant_state){NULL, false};
+            executor_queue_step_failure(
+                c, "ownership was not requested: the etcd lease was not renewed in time");
+            snapshot_start_etcd_watch(c);
         }
         return;
     }
-    grant_ask(c);
+    send_ownership_change_request(c);
 }
 
-void grant_armed(struct controller *c, const char *failed)
+void grant_resume_after_guardian_reply(struct controller *c, const char *failed)
 {
-    struct keeper_grant *grant = &c->keeper->grant;
+    struct grant_state *grant = &c->keeper->grant;
     char text[GROUP_TEXT_MAX];
 
     if (!grant->arming) {
@@ -82,18 +82,18 @@ void grant_armed(struct controller *c, const char *failed)
     grant->arming = false;
     if (failed != NULL) {
         snprintf(
-            text, sizeof text, "the store was not asked: the guardian is not armed (%.200s)",
+            text, sizeof text, "ownership was not requested: baton-guardian is not armed (%.200s)",
             failed);
-        grant_end(c, GROUP_FAIL, false, text);
+        finish_ownership_change(c, GROUP_FAIL, false, text);
         return;
     }
-    grant_ask(c);
+    send_ownership_change_request(c);
 }
 
-void grant_cancelled(struct controller *c, const struct act_step *step)
+void grant_cancel_ownership_change(struct controller *c)
 {
-    if (grant_under_way(c) && c->keeper->grant.step == step) {
-        c->keeper->grant = (struct keeper_grant){NULL, false};
-        snapshot_watch(c);
+    if (grant_is_changing_owner(c)) {
+        c->keeper->grant = (struct grant_state){NULL, false};
+        snapshot_start_etcd_watch(c);
     }
 }

@@ -1,20 +1,20 @@
-/* This node's guardian: armed with each proof while this node may serve, disarmed when it is
- * confirmed stopped. It runs on where we do not, so it is asked first what it still holds: that is
- * all the proof there is before the store has answered.
+/* Controls this node's guardian: re-arms it after each renewal or consent while this node may
+ * serve, and disarms it once the node is clear. The guardian outlives batond, so it is queried at
+ * startup: its deadline is the only proof of the lease until the store replies.
  *
- * What runs already is left running where the guardian is silent; but nothing is started. */
+ * If the guardian does not respond, a running service is left running, but nothing is started. */
 #include "base/memory.h"
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static void guard_answered(void *arg, uint64_t request, const struct world_result *result);
+static void on_guardian_reply(void *arg, uint64_t request, const struct world_result *result);
 
-static void send(struct controller *c, enum world_guard_op op, int64_t until_ms)
+static void send_guardian_request(struct controller *c, enum world_guard_op op, int64_t until_ms)
 {
     struct lease_keeper *k = c->keeper;
-    struct world_request request = lease_keeper_request(c, WORLD_GUARD, k->times.renew_ms);
+    struct world_request request = lease_keeper_init_io_request(c, WORLD_GUARD, k->times.renew_ms);
 
     request.u.guard.op = op;
     request.u.guard.until_ms = until_ms;
@@ -22,12 +22,10 @@ static void send(struct controller *c, enum world_guard_op op, int64_t until_ms)
     request.u.guard.stop_list = k->guard.stop_list;
     k->guard.stop_list_sent = true;
     k->guard.wanted_ms = until_ms;
-    k->guard.request = world_start(c->world, &request, guard_answered, c);
+    k->guard.request = world_start_io_request(c->world, &request, on_guardian_reply, c);
 }
 
-/* ---- The stop list ---- */
-
-static void update_stop_list(struct controller *c)
+static void update_guardian_stop_commands(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     struct baton_error error;
@@ -37,36 +35,36 @@ static void update_stop_list(struct controller *c)
         world_now_ms(c->world) < k->guard.stop_list_retry_ms) {
         return;
     }
-    if (policy_stop_list(c->policy, k->self, &text, &error) != BATON_OK) {
+    if (policy_get_guardian_stop_commands(c->policy, k->self, &text, &error) != BATON_OK) {
         if (k->guard.stop_list == NULL && k->guard.stop_list_retry_ms == 0) {
             controller_log(
                 c, WORLD_ALERT, k->self, "guardian",
-                "this node can't serve, because its guardian gets no stop list: %s", error.text);
+                "this node can't serve, because the policy gives baton-guardian no commands to "
+                "stop the service: %s",
+                error.text);
         }
         k->guard.stop_list_retry_ms = world_now_ms(c->world) + k->times.renew_ms;
         return;
     }
     k->guard.stop_list_seq = c->start_record.seq;
     if (k->guard.stop_list == NULL || strcmp(k->guard.stop_list, text) != 0) {
-        memory_set_text(&k->guard.stop_list, text);
+        memory_replace_string(&k->guard.stop_list, text);
         k->guard.stop_list_sent = false;
     }
 }
 
-void guardian_control_read_policy(struct controller *c)
+void guardian_control_load_stop_commands(struct controller *c)
 {
-    struct keeper_guard *guard = &c->keeper->guard;
+    struct guardian_control *guard = &c->keeper->guard;
 
     memory_free(guard->stop_list);
     guard->stop_list = NULL;
     guard->stop_list_seq = -1;
     guard->stop_list_retry_ms = 0;
-    update_stop_list(c);
+    update_guardian_stop_commands(c);
 }
 
-/* ---- At the start ---- */
-
-static void asked(void *arg, uint64_t request, const struct world_result *result)
+static void on_guardian_state_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -78,109 +76,115 @@ static void asked(void *arg, uint64_t request, const struct world_result *result
     if (result->outcome == WORLD_OK) {
         k->guard.until_ms = result->value;
         controller_log(
-            c, WORLD_INFO, k->self, "guardian", "it was armed before this start, until %s",
-            lease_keeper_clock(c, result->value, at));
-        lease_keeper_proven(
-            c, lease_stop_at_ms(&k->times, lease_guard_sent_ms(&k->times, result->value)), true,
-            "the guardian was armed before this start");
+            c, WORLD_INFO, k->self, "guardian",
+            "baton-guardian was armed before batond started, until %s",
+            lease_keeper_format_time(c, result->value, at));
+        lease_keeper_report_stop_deadline(
+            c,
+            lease_service_stop_deadline_ms(
+                &k->times, lease_guard_deadline_to_renewal_ms(&k->times, result->value)),
+            true, "baton-guardian was armed before batond started");
     } else {
         if (result->outcome == WORLD_UNKNOWN) {
-            controller_log(c, WORLD_ALERT, k->self, "guardian", "no answer: %s", result->detail);
+            controller_log(
+                c, WORLD_ALERT, k->self, "guardian", "no answer from baton-guardian: %s",
+                result->detail);
             k->guard.silent = k->guard.doubtful = true;
         }
-        lease_keeper_proven(c, 0, false, "this Baton has just started");
+        lease_keeper_report_stop_deadline(c, 0, false, "batond has just started");
     }
-    lease_keeper_begin(c);
+    lease_keeper_start_renewing(c);
 }
 
-static void none(void *arg, uint64_t request, const struct world_result *result)
+static void on_lease_startup_without_guardian(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
     c->keeper->guard.request = 0;
-    lease_keeper_proven(c, 0, false, "this Baton has just started");
-    lease_keeper_begin(c);
+    lease_keeper_report_stop_deadline(c, 0, false, "batond has just started");
+    lease_keeper_start_renewing(c);
 }
 
-/* The store is asked after it: what serves here has the settling time to hear of the store. */
-void guardian_control_ask(struct controller *c)
+/* Queries the guardian's state at startup. etcd is contacted only afterwards; a running service may
+ * wait for etcd's reply until the startup grace period ends. */
+void guardian_control_query_state(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    struct world_request request = lease_keeper_request(c, WORLD_GUARD, k->times.renew_ms / 2);
+    struct world_request request =
+        lease_keeper_init_io_request(c, WORLD_GUARD, k->times.renew_ms / 2);
 
     request.u.guard.op = WORLD_GUARD_ASK;
-    k->guard.request = k->guardian ? world_start(c->world, &request, asked, c)
-                                   : lease_keeper_sleep(c, world_now_ms(c->world), none);
+    k->guard.request =
+        k->guardian
+            ? world_start_io_request(c->world, &request, on_guardian_state_reply, c)
+            : lease_keeper_set_timer(c, world_now_ms(c->world), on_lease_startup_without_guardian);
 }
 
-/* ---- Armed, disarmed ---- */
-
-/* This node serves, or may at any moment. A listener alone must not lead to a reset. */
-static bool is_needed(const struct controller *c)
+/* Returns true if this node serves, or may at any moment. An open port alone does not count,
+ * because it must not get the machine reset. */
+static bool is_guardian_needed(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
     return c->group->owner == k->self || c->group->peers->mine || k->snapshot.mine ||
-           k->grant.arming || (grant_under_way(c) && !group_is_clear(n)) ||
+           k->grant.arming || (grant_is_changing_owner(c) && !group_is_confirmed_stopped(n)) ||
            (n->belief == GROUP_MAY_RUN && n->met &&
             (n->running == GROUP_YES || n->listener[0] == '\0'));
 }
 
-bool guardian_control_wanted(const struct controller *c)
-{
-    return c->keeper->guardian;
-}
-
-bool guardian_control_stands(const struct controller *c)
+bool guardian_control_is_armed(const struct controller *c)
 {
     return c->keeper == NULL || !c->keeper->guardian ||
            c->keeper->guard.until_ms > world_now_ms(c->world);
 }
 
-bool guardian_control_stands_for_service(const struct controller *c)
+bool guardian_control_guards_service(const struct controller *c)
 {
-    return guardian_control_stands(c) && !group_is_clear(&c->group->node[c->keeper->self]);
+    return guardian_control_is_armed(c) &&
+           !group_is_confirmed_stopped(&c->group->node[c->keeper->self]);
 }
 
-/* The best proof there is; 0: none. A lease that the baton is not bound to proves nothing for
- * what serves already: only where nothing does may the guardian wait for that as long, or where
- * it is let be because nobody has the baton. */
-static int64_t proof_ms(const struct controller *c)
+/* Returns the latest deadline with which the guardian may be armed, or 0. A lease without ownership
+ * does not cover a running service, so it counts only if no service is guarded yet, or if the
+ * service is tolerated because the group has no owner. */
+static int64_t guardian_deadline_ms(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
     const struct group_peers *p = c->group->peers;
     int64_t until_ms = p->stop_at_ms;
 
-    if ((!guardian_control_stands_for_service(c) || p->let_be) && p->lease_ms > until_ms) {
+    if ((!guardian_control_guards_service(c) || p->serves_unowned) && p->lease_ms > until_ms) {
         until_ms = p->lease_ms;
     }
 
     return k->guard.stop_list != NULL && until_ms > world_now_ms(c->world)
-               ? lease_guard_at_ms(&k->times, lease_sent_ms(&k->times, until_ms))
+               ? lease_guardian_deadline_ms(
+                     &k->times, lease_stop_deadline_to_renewal_ms(&k->times, until_ms))
                : 0;
 }
 
 bool guardian_control_arm(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    int64_t until_ms = proof_ms(c);
+    int64_t until_ms = guardian_deadline_ms(c);
 
     if (until_ms == 0) {
         return false;
     }
     if (k->guard.request == 0) {
-        send(c, WORLD_GUARD_ARM, until_ms);
+        send_guardian_request(c, WORLD_GUARD_ARM, until_ms);
     }
     return true;
 }
 
-static void guard_failed(struct controller *c, const struct world_result *result)
+static void handle_guardian_error(struct controller *c, const struct world_result *result)
 {
     struct lease_keeper *k = c->keeper;
-    bool stands = guardian_control_stands(c);
+    bool armed = guardian_control_is_armed(c);
     char at[16];
 
     k->guard.next_ms = world_now_ms(c->world) + k->times.renew_ms;
@@ -192,23 +196,24 @@ static void guard_failed(struct controller *c, const struct world_result *result
     controller_log(
         c, WORLD_ALERT, k->self, "guardian", "%s%s; %s%s%s",
         result->outcome == WORLD_UNKNOWN ? "no answer: " : "", result->detail,
-        stands ? "it stops the service at " : "nothing is started here without it",
-        stands ? lease_keeper_clock(c, k->guard.until_ms, at) : "",
-        stands ? " unless it answers before" : "");
+        armed ? "baton-guardian will stop the service at "
+              : "nothing is started on this node without baton-guardian",
+        armed ? lease_keeper_format_time(c, k->guard.until_ms, at) : "",
+        armed ? " unless batond extends that deadline first" : "");
 }
 
-static void well_again(struct controller *c)
+static void clear_guardian_error(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
 
     if (k->guard.silent) {
-        controller_log(c, WORLD_INFO, k->self, "guardian", "it answers again");
+        controller_log(c, WORLD_INFO, k->self, "guardian", "baton-guardian answers again");
     }
     k->guard.silent = false;
     k->guard.detail[0] = '\0';
 }
 
-static void guard_answered(void *arg, uint64_t request, const struct world_result *result)
+static void on_guardian_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -222,56 +227,50 @@ static void guard_answered(void *arg, uint64_t request, const struct world_resul
     if (ok) {
         k->guard.until_ms = k->guard.wanted_ms;
         k->guard.next_ms = 0;
-        if (!k->guard.refused) { /* a disarm does not show that arming works again */
-            well_again(c);
+        if (!k->guard.refused) { /* a successful disarm does not show that arming works again */
+            clear_guardian_error(c);
         }
         k->guard.doubtful = false;
     } else {
         k->guard.doubtful = k->guard.doubtful || k->guard.wanted_ms != 0;
         k->guard.stop_list_sent = false;
-        guard_failed(c, result);
+        handle_guardian_error(c, result);
     }
     if (k->guard.wanted_ms == 0 && (k->grant.arming || k->snapshot.waits) &&
         guardian_control_arm(c)) {
-        return; /* it was only just disarmed */
+        return; /* the guardian confirmed a disarm; now wait until it is armed again */
     }
-    grant_armed(
-        c, ok && guardian_control_stands(c) ? NULL
-           : ok                             ? "the proof of the lease has expired"
-                                            : result->detail);
+    grant_resume_after_guardian_reply(
+        c, ok && guardian_control_is_armed(c) ? NULL
+           : ok ? "the etcd lease expired before baton-guardian was armed"
+                : result->detail);
     if (k->snapshot.waits) {
-        snapshot_deliver(c);
+        snapshot_send_etcd_owner_event(c);
     }
-    controller_settle(c);
+    controller_run_post_event_work(c);
 }
 
-void guardian_control_review(struct controller *c)
+void guardian_control_rearm_or_disarm(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     const struct group_node *n = &c->group->node[k->self];
 
-    update_stop_list(c);
+    update_guardian_stop_commands(c);
     if (!k->guardian || !k->guard.asked || k->guard.request != 0 ||
         world_now_ms(c->world) < k->guard.next_ms) {
         return;
     }
-    if (is_needed(c)) {
-        int64_t until_ms = proof_ms(c);
+    if (is_guardian_needed(c)) {
+        int64_t until_ms = guardian_deadline_ms(c);
 
         if (until_ms > k->guard.until_ms) {
-            send(c, WORLD_GUARD_ARM, until_ms);
+            send_guardian_request(c, WORLD_GUARD_ARM, until_ms);
         } else if (until_ms != 0 && !k->guard.stop_list_sent) {
-            send(c, WORLD_GUARD_ARM, k->guard.until_ms);
+            send_guardian_request(c, WORLD_GUARD_ARM, k->guard.until_ms);
         }
     } else if (
-        (k->guard.until_ms != 0 || k->guard.doubtful) && group_is_clear(n) && !grant_under_way(c)) {
-        send(c, WORLD_GUARD_DISARM, 0);
+        (k->guard.until_ms != 0 || k->guard.doubtful) && group_is_confirmed_stopped(n) &&
+        !grant_is_changing_owner(c)) {
+        send_guardian_request(c, WORLD_GUARD_DISARM, 0);
     }
-}
-
-void guardian_control_stop(struct controller *c)
-{
-    lease_keeper_drop(c, &c->keeper->guard.request);
-    memory_free(c->keeper->guard.stop_list);
-    c->keeper->guard.stop_list = NULL;
 }

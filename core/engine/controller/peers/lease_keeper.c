@@ -1,8 +1,8 @@
-/* The keeper: the part of a controller among peers that talks to the lease store, to the other
- * Batons and to the guardian. It asks and tells; what follows is the group's decision.
+/* The lease keeper is the part of a peer's controller that communicates with the store, the other
+ * peers and the guardian. It only exchanges state; the group makes the decisions.
  *
- * Here: its life, and the lease. A renewal proves the lease from the moment before it was sent,
- * and waits no longer than until the next one is due. In shadow the store is only watched. */
+ * This file starts and stops the lease keeper, and renews the lease. A renewal proves the lease
+ * from just before it was sent, and times out when the next is due. Shadow mode only watches. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "engine/controller/internal.h"
@@ -10,42 +10,24 @@
 #include <stdio.h>
 #include <string.h>
 
-static void renew(struct controller *c);
+static void renew_lease(struct controller *c);
 
-/* ---- What its parts share ---- */
-
-struct world_request lease_keeper_request(
+struct world_request lease_keeper_init_io_request(
     const struct controller *c, enum world_kind kind, int64_t timeout_ms)
 {
-    struct world_request request = {.kind = kind, .timeout_ms = timeout_ms};
-
-    request.group = c->group->name;
-    return request;
+    return (struct world_request){.kind = kind, .timeout_ms = timeout_ms, .group = c->group->name};
 }
 
-uint64_t lease_keeper_sleep(struct controller *c, int64_t until_ms, world_done_fn *done)
+uint64_t lease_keeper_set_timer(struct controller *c, int64_t until_ms, world_done_fn *done)
 {
     int64_t now = world_now_ms(c->world);
     struct world_request wait =
-        lease_keeper_request(c, WORLD_SLEEP, until_ms > now ? until_ms - now : 1);
+        lease_keeper_init_io_request(c, WORLD_SLEEP, until_ms > now ? until_ms - now : 1);
 
-    return world_start(c->world, &wait, done, c);
+    return world_start_io_request(c->world, &wait, done, c);
 }
 
-void lease_keeper_drop(struct controller *c, uint64_t *request)
-{
-    if (*request != 0) {
-        world_cancel(c->world, *request);
-        *request = 0;
-    }
-}
-
-bool lease_keeper_shadow(const struct controller *c)
-{
-    return c->group->shadow;
-}
-
-const char *lease_keeper_clock(const struct controller *c, int64_t at_ms, char text[16])
+const char *lease_keeper_format_time(const struct controller *c, int64_t at_ms, char text[16])
 {
     int64_t wall = c->world->ops->wall_ms(c->world) + at_ms - world_now_ms(c->world);
     int64_t s = wall / 1000 % 86400;
@@ -54,9 +36,10 @@ const char *lease_keeper_clock(const struct controller *c, int64_t at_ms, char t
     return text;
 }
 
-void lease_keeper_proven(struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why)
+void lease_keeper_report_stop_deadline(
+    struct controller *c, int64_t stop_at_ms, bool by_consent, const char *why)
 {
-    struct group_event event = controller_event(c, GROUP_EV_PROVEN);
+    struct group_event event = controller_make_event(c, GROUP_EV_PROVEN);
 
     event.u.proven.stop_at_ms = stop_at_ms;
     event.u.proven.by_consent = by_consent;
@@ -64,85 +47,87 @@ void lease_keeper_proven(struct controller *c, int64_t stop_at_ms, bool by_conse
     event.u.proven.refusal =
         c->keeper->publication.refusal[0] != '\0' ? c->keeper->publication.refusal : NULL;
     event.u.proven.difference = c->keeper->publication.difference;
-    controller_feed(c, &event, NULL);
+    controller_handle_event(c, &event, NULL);
 }
 
-/* ---- The lease ---- */
-
-static void keeper_answered(struct controller *c)
+static void clear_etcd_unreachable_state(struct controller *c)
 {
-    struct keeper_lease *lease = &c->keeper->lease;
+    struct lease_renewal *lease = &c->keeper->lease;
 
     if (lease->reported_ms != 0) {
         controller_log(
-            c, WORLD_INFO, c->keeper->self, "lease", "renewed again, after %.1f s",
+            c, WORLD_INFO, c->keeper->self, "lease", "the lease was renewed again, after %.1f s",
             (double)(world_now_ms(c->world) - lease->silent_ms) / 1000);
     }
     lease->silent_ms = lease->reported_ms = 0;
 }
 
-static void renewed_in_time(struct controller *c)
+static void handle_successful_renewal(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
     bool first = !k->lease.ours;
 
-    keeper_answered(c);
+    clear_etcd_unreachable_state(c);
     k->lease.ours = true;
     k->lease.good_ms = k->lease.sent_ms;
     if (k->snapshot.received && !k->snapshot.silent) {
-        snapshot_confirm(c);
+        snapshot_refresh_after_renewal(c);
     }
-    publish_verify(c);
+    publish_verify_state_in_etcd(c);
     if (first && k->snapshot.received && !k->snapshot.mine && k->snapshot.owner == k->self) {
-        k->snapshot.revision = 0; /* the baton may be bound to the lease that was taken up */
-        snapshot_again(c);
+        k->snapshot.revision = 0; /* etcd's owner key may be bound to the lease just reused */
+        snapshot_restart_etcd_watch(c);
     }
-    lease_keeper_proven(
-        c, lease_stop_at_ms(&k->times, k->lease.sent_ms), false, "the lease was renewed");
+    lease_keeper_report_stop_deadline(
+        c, lease_service_stop_deadline_ms(&k->times, k->lease.sent_ms), false,
+        "the lease was renewed");
 }
 
-static void was_gone(struct controller *c, const char *detail)
+static void handle_expired_lease(struct controller *c, const char *detail)
 {
     struct lease_keeper *k = c->keeper;
 
-    keeper_answered(c);
+    clear_etcd_unreachable_state(c);
     controller_log(
         c, WORLD_WARNING, k->self, "lease",
-        "the lease was gone, and with it the baton where this node had it (store: %s); there is a "
+        "this node's lease had expired, which ends any ownership of the group (etcd: %s); it has a "
         "new lease",
         detail);
     k->lease.ours = true;
     k->lease.good_ms = 0;
-    publish_afresh(c);
-    snapshot_again(c);
-    lease_keeper_proven(c, 0, false, detail);
+    publish_schedule_state_rewrite(c);
+    snapshot_restart_etcd_watch(c);
+    lease_keeper_report_stop_deadline(c, 0, false, detail);
 }
 
-static void unanswered(struct controller *c, const char *detail)
+static void handle_unanswered_renewal(struct controller *c, const char *detail)
 {
     struct lease_keeper *k = c->keeper;
     const struct group_peers *peers = c->group->peers;
     int64_t now = world_now_ms(c->world);
-    bool holds = c->group->owner == k->self && now < peers->stop_at_ms;
+    bool serving = c->group->owner == k->self && now < peers->stop_at_ms;
     char at[16];
 
     if (k->lease.silent_ms == 0) {
         k->lease.silent_ms = k->lease.good_ms != 0 ? k->lease.good_ms : k->lease.sent_ms;
     }
-    if (!holds && k->lease.reported_ms != 0 && now - k->lease.reported_ms < KEEPER_TELL_MS) {
+    if (!serving && k->lease.reported_ms != 0 &&
+        now - k->lease.reported_ms < RENEWAL_LOG_INTERVAL_MS) {
         return;
     }
     k->lease.reported_ms = now;
     controller_log(
-        c, WORLD_WARNING, k->self, "lease", "not renewed for %.1f s (store: %s)%s%s%s",
-        (double)(now - k->lease.silent_ms) / 1000, detail, holds ? "; serving until " : "",
-        holds ? lease_keeper_clock(c, peers->stop_at_ms, at) : "", holds ? " at the latest" : "");
-    peer_consent_review(c);
+        c, WORLD_WARNING, k->self, "lease", "the lease was not renewed for %.1f s (etcd: %s)%s%s%s",
+        (double)(now - k->lease.silent_ms) / 1000, detail, serving ? "; serving until " : "",
+        serving ? lease_keeper_format_time(c, peers->stop_at_ms, at) : "",
+        serving ? " at the latest" : "");
+    peer_consent_update_timer(c);
 }
 
-static void due(void *arg, uint64_t request, const struct world_result *result);
+static void on_renewal_timer(void *arg, uint64_t request, const struct world_result *result);
 
-static void store_tried(void *arg, uint64_t request, const struct world_result *result)
+static void on_etcd_reachability_reply(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -150,16 +135,17 @@ static void store_tried(void *arg, uint64_t request, const struct world_result *
     (void)request;
     k->lease.request = 0;
     if (result->outcome == WORLD_OK) {
-        renew(c);
+        renew_lease(c);
     } else {
-        k->lease.timer = lease_keeper_sleep(c, world_now_ms(c->world) + k->times.renew_ms / 2, due);
+        k->lease.timer = lease_keeper_set_timer(
+            c, world_now_ms(c->world) + k->times.renew_ms / 2, on_renewal_timer);
     }
 }
 
-/* Renewals may arrive while their answers are lost or late. They would keep the baton for ever with
- * a node that has stopped. So it lets its lease run out between two of them, unless the store
- * answers a read in good time. */
-static bool must_let_lapse(const struct controller *c)
+/* Returns true if renewals must pause so that the lease can expire. Renewals may reach the store
+ * while their replies are lost or late, which would leave a stopped node as the owner for ever.
+ * They resume early if the store answers a read in time. */
+static bool must_let_lease_expire(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
     int64_t now_ms = world_now_ms(c->world);
@@ -168,7 +154,7 @@ static bool must_let_lapse(const struct controller *c)
            now_ms >= c->group->peers->stop_at_ms && now_ms - k->lease.sent_ms < 2 * k->times.ttl_ms;
 }
 
-static void due(void *arg, uint64_t request, const struct world_result *result)
+static void on_renewal_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
@@ -177,117 +163,117 @@ static void due(void *arg, uint64_t request, const struct world_result *result)
     (void)request;
     (void)result;
     k->lease.timer = 0;
-    if (group_lets_lease_lapse(c->group) && now_ms - k->lease.sent_ms < 2 * k->times.ttl_ms) {
-        k->lease.timer = lease_keeper_sleep(c, now_ms + k->times.renew_ms / 2, due);
-    } else if (must_let_lapse(c)) {
+    if (group_should_let_lease_expire(c->group) &&
+        now_ms - k->lease.sent_ms < 2 * k->times.ttl_ms) {
+        k->lease.timer =
+            lease_keeper_set_timer(c, now_ms + k->times.renew_ms / 2, on_renewal_timer);
+    } else if (must_let_lease_expire(c)) {
         struct world_request read =
-            lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms / 2);
+            lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms / 2);
 
         read.u.lease.op = WORLD_LEASE_WATCH;
-        c->keeper->lease.request = world_start(c->world, &read, store_tried, c);
+        c->keeper->lease.request =
+            world_start_io_request(c->world, &read, on_etcd_reachability_reply, c);
     } else {
-        renew(c);
+        renew_lease(c);
     }
 }
 
-static void count_renewal(struct controller *c, const struct world_result *result)
+static void update_renewal_statistics(struct controller *c, const struct world_result *result)
 {
-    struct keeper_lease *lease = &c->keeper->lease;
+    struct controller_lease *lease = &c->keeper->lease.statistics;
+    bool ok = result->outcome == WORLD_OK;
 
-    lease->failed = result->outcome != WORLD_OK;
-    lease->renewals += !lease->failed;
-    lease->failures += lease->failed;
+    lease->renewals += ok;
+    lease->failures += !ok;
     if (result->outcome != WORLD_UNKNOWN) {
         lease->answered_ms = world_now_ms(c->world);
     }
-    snprintf(lease->detail, sizeof lease->detail, "%s", result->detail);
-    snprintf(lease->endpoint, sizeof lease->endpoint, "%s", result->out);
+    snprintf(lease->store, sizeof lease->store, "%s", ok ? result->out : "");
+    snprintf(lease->store_error, sizeof lease->store_error, "%s", ok ? "" : result->detail);
 }
 
-static void renewed(void *arg, uint64_t request, const struct world_result *result)
+static void on_renewal_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_lease *lease = &c->keeper->lease;
+    struct lease_renewal *lease = &c->keeper->lease;
 
     (void)request;
     lease->request = 0;
-    count_renewal(c, result);
-    lease->timer = lease_keeper_sleep(c, lease->sent_ms + c->keeper->times.renew_ms, due);
+    update_renewal_statistics(c, result);
+    lease->timer =
+        lease_keeper_set_timer(c, lease->sent_ms + c->keeper->times.renew_ms, on_renewal_timer);
     switch (result->outcome) {
     case WORLD_OK:
-        renewed_in_time(c);
+        handle_successful_renewal(c);
         break;
     case WORLD_FAIL:
-        was_gone(c, result->detail);
+        handle_expired_lease(c, result->detail);
         break;
     case WORLD_UNKNOWN:
-        unanswered(c, result->detail);
+        handle_unanswered_renewal(c, result->detail);
         break;
     }
 }
 
-static void renew(struct controller *c)
+static void renew_lease(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    struct world_request request = lease_keeper_request(c, WORLD_LEASE, k->times.renew_ms);
+    struct world_request request = lease_keeper_init_io_request(c, WORLD_LEASE, k->times.renew_ms);
 
     request.u.lease.op = WORLD_LEASE_RENEW;
     request.u.lease.ttl_ms = k->times.ttl_ms;
     k->lease.sent_ms = world_now_ms(c->world);
-    k->lease.request = world_start(c->world, &request, renewed, c);
-}
-
-/* ---- Life ---- */
-
-static void lease_keeper_read_policy(struct controller *c)
-{
-    const struct policy_table *table = policy_table(c->policy);
-    const struct site *site = policy_of_site(c->policy);
-    char text[KEEPER_SERVICE_MAX] = "";
-    struct text_buffer service = {.text = text, .size = sizeof text};
-
-    for (int i = 0; i < table->rules.n_resources; i++) {
-        const struct group_resource_rules *resource = &table->rules.resource[i];
-
-        if (strcmp(resource->kind, "address") != 0) { /* the site has those */
-            text_append(
-                &service, "%s%s=%s", text[0] != '\0' ? " " : "", resource->kind, resource->name);
-        }
-    }
-    lease_client_describe(c->lease_client, site, &c->keeper->times, text);
-    guardian_control_read_policy(c);
-}
-
-void lease_keeper_begin(struct controller *c)
-{
-    renew(c);
-    snapshot_watch(c);
-    if (c->keeper->peer_consent) {
-        peer_consent_listen(c);
-    }
+    k->lease.request = world_start_io_request(c->world, &request, on_renewal_reply, c);
 }
 
 void lease_keeper_reload(struct controller *c)
 {
-    if (c->keeper != NULL) {
-        lease_keeper_read_policy(c);
+    const struct policy_table *table = policy_table(c->policy);
+    const struct site *site = policy_get_site_config(c->policy);
+    char text[SERVICE_TEXT_MAX] = "";
+    struct text_buffer service = {.text = text, .size = sizeof text};
+
+    if (c->keeper == NULL) {
+        return;
+    }
+    for (int i = 0; i < table->rules.n_resources; i++) {
+        const struct group_resource_rules *resource = &table->rules.resource[i];
+
+        if (strcmp(resource->kind, "address") != 0) { /* IP addresses come from the configuration */
+            text_append(
+                &service, "%s%s=%s", text[0] != '\0' ? " " : "", resource->kind, resource->name);
+        }
+    }
+    lease_client_set_group_config(c->lease_client, site, &c->keeper->times, text);
+    guardian_control_load_stop_commands(c);
+}
+
+void lease_keeper_start_renewing(struct controller *c)
+{
+    renew_lease(c);
+    snapshot_start_etcd_watch(c);
+    if (c->keeper->peer_consent) {
+        peer_consent_listen_for_requests(c);
     }
 }
 
-const struct group_member *lease_keeper_member(const struct controller *c, int node)
+const struct group_member *lease_keeper_get_peer_state(const struct controller *c, int node)
 {
     return c->keeper->snapshot.member[node];
 }
 
-void lease_keeper_describe(const struct controller_setup *setup, struct group_setup *group)
+void lease_keeper_copy_peer_settings(
+    const struct controller_setup *setup, struct group_setup *group)
 {
-    if (setup->peers && !setup->shadow) { /* a shadow takes no baton, and follows who serves */
+    if (setup->peers && !setup->shadow) { /* shadow mode never owns the group; it only observes */
         group->peers = true;
         group->self = setup->self;
         group->watchdog = setup->guardian && setup->times.watchdog_ms > 0;
         group->kill_after_ms = setup->times.stop_ms;
         group->candidate_ms = setup->times.renew_ms;
-        group->forgot_ms = setup->peer_consent ? lease_hold_ms(setup->times.ttl_ms) : 0;
+        group->forgot_ms =
+            setup->peer_consent ? lease_no_takeover_period_ms(setup->times.ttl_ms) : 0;
     }
 }
 
@@ -298,41 +284,41 @@ void lease_keeper_start(struct controller *c, const struct controller_setup *set
     if (!setup->peers) {
         return;
     }
-    k = c->keeper = memory_zeroed(1, sizeof *k);
+    k = c->keeper = memory_calloc(1, sizeof *k);
     c->first_node = setup->self;
     c->end_node = setup->self + 1;
 
     c->lease_client =
         lease_client_new(c->world, group_node_name(c->group, setup->self), setup->machine);
-    c->world = lease_client_world(c->lease_client);
+    c->world = lease_client_get_io_interface(c->lease_client);
     k->self = setup->self;
     k->times = setup->times;
     k->guardian = setup->guardian && !setup->shadow;
     k->peer_consent = setup->peer_consent && !setup->shadow;
     k->snapshot.owner = GROUP_NOBODY;
     k->snapshot.current_ms = world_now_ms(c->world);
-    lease_keeper_read_policy(c);
+    lease_keeper_reload(c);
     if (setup->shadow) {
-        snapshot_watch(c);
+        snapshot_start_etcd_watch(c);
     } else {
-        guardian_control_ask(c);
+        guardian_control_query_state(c);
     }
 }
 
-void lease_keeper_review(struct controller *c)
+void lease_keeper_sync_peers_and_guardian(struct controller *c)
 {
     if (c->keeper == NULL) {
         return;
     }
-    snapshot_pause(c);
-    if (lease_keeper_shadow(c)) {
+    snapshot_apply_pause_from_etcd(c);
+    if (c->group->shadow) {
         return;
     }
-    guardian_control_review(c);
-    peer_consent_review(c);
-    prepare_review(c);
-    publish_review(c);
-    forward_review(c);
+    guardian_control_rearm_or_disarm(c);
+    peer_consent_update_timer(c);
+    prepare_answer_takeover_request(c);
+    publish_node_state_if_changed(c);
+    forward_send_pending_reply(c);
 }
 
 void lease_keeper_stop(struct controller *c)
@@ -342,52 +328,65 @@ void lease_keeper_stop(struct controller *c)
     if (k == NULL) {
         return;
     }
-    lease_keeper_drop(c, &k->lease.request);
-    lease_keeper_drop(c, &k->lease.timer);
-    snapshot_stop(c);
-    prepare_stop(c);
-    publish_stop(c);
-    guardian_control_stop(c);
-    peer_consent_stop(c);
-    forward_stop(c);
+    controller_cancel_request(c, &k->lease.request);
+    controller_cancel_request(c, &k->lease.timer);
+    controller_cancel_request(c, &k->snapshot.request);
+    controller_cancel_request(c, &k->snapshot.timer);
+    controller_cancel_request(c, &k->prepare.guardian_check);
+    controller_cancel_request(c, &k->publication.request);
+    controller_cancel_request(c, &k->publication.verification);
+    controller_cancel_request(c, &k->publication.timer);
+    controller_cancel_request(c, &k->guard.request);
+    for (int node = 0; node < c->group->n_nodes; node++) {
+        controller_cancel_request(c, &k->consent.ask[node]);
+        memory_free(k->snapshot.member[node]);
+    }
+    controller_cancel_request(c, &k->consent.timer);
+    controller_cancel_request(c, &k->consent.listen);
+    controller_cancel_request(c, &k->forwarding.request);
+    controller_cancel_request(c, &k->forwarding.timer);
+    controller_cancel_request(c, &k->answer.request);
+    memory_free(k->guard.stop_list);
     memory_free(k);
     c->keeper = NULL;
 }
-
-/* ---- Questions ---- */
 
 const struct lease_client *controller_lease_client(const struct controller *controller)
 {
     return controller->lease_client;
 }
 
-/* News of another node counts for as long as a renewal lets an owner serve. After that, the owner
- * may have stopped without a word. */
-void controller_sight(const struct controller *controller, struct controller_sight *out)
+/* A peer's published state is trusted for as long as one renewal lets an owner serve. After that,
+ * the owner may have stopped without being able to publish the change. */
+void controller_get_peer_data_staleness(
+    const struct controller *controller, struct controller_peer_visibility *out)
 {
     const struct lease_keeper *k = controller->keeper;
     const struct group_peers *p = controller->group->peers;
     int64_t now_ms = world_now_ms(controller->world);
 
-    *out = (struct controller_sight){.failsafe_owner = GROUP_NOBODY};
+    *out = (struct controller_peer_visibility){.failsafe_owner = GROUP_NOBODY};
     if (p == NULL) {
         return;
     }
     out->current_ms = k->snapshot.current_ms;
-    if (now_ms >= lease_stop_at_ms(&k->times, out->current_ms)) {
+    if (now_ms >= lease_service_stop_deadline_ms(&k->times, out->current_ms)) {
         out->stale_ms = now_ms - out->current_ms;
     }
-    if (k->consent.given_ms != 0 && now_ms < lease_stop_at_ms(&k->times, k->consent.given_ms) &&
+    if (k->consent.given_ms != 0 &&
+        now_ms < lease_service_stop_deadline_ms(&k->times, k->consent.given_ms) &&
         (out->stale_ms > 0 || p->owner == GROUP_NOBODY)) {
         out->failsafe_owner = k->consent.given_to;
         out->asked_ago_ms = now_ms - k->consent.given_ms;
     }
-    out->blind = out->failsafe_owner != GROUP_NOBODY ||
-                 (out->stale_ms > 0 && controller->group->owner != p->self &&
-                  (!p->has_snapshot || (p->owner != p->self && p->owner != GROUP_NOBODY)));
+    out->service_unknown =
+        out->failsafe_owner != GROUP_NOBODY ||
+        (out->stale_ms > 0 && controller->group->owner != p->self &&
+         (!p->has_snapshot || (p->owner != p->self && p->owner != GROUP_NOBODY)));
 }
 
-void controller_lease(const struct controller *controller, struct controller_lease *out)
+void controller_get_etcd_lease_status(
+    const struct controller *controller, struct controller_lease *out)
 {
     const struct lease_keeper *k = controller->keeper;
 
@@ -395,17 +394,10 @@ void controller_lease(const struct controller *controller, struct controller_lea
     if (k == NULL) {
         return;
     }
+    *out = k->lease.statistics;
     out->sent_ms = k->lease.good_ms;
-    out->answered_ms = k->lease.answered_ms;
-    out->renewals = k->lease.renewals;
-    out->failures = k->lease.failures;
-    if (k->lease.failed) {
-        snprintf(out->store_error, sizeof out->store_error, "%s", k->lease.detail);
-    } else {
-        snprintf(out->store, sizeof out->store, "%s", k->lease.endpoint);
-    }
     snprintf(out->refusal, sizeof out->refusal, "%s", k->publication.refusal);
-    out->asks_peers = k->consent.open > 0 || group_serves_by_consent(controller->group);
+    out->asks_peers = k->consent.open > 0 || group_is_serving_without_etcd(controller->group);
     out->consent_ms = k->consent.granted ? k->consent.asked_ms : 0;
     snprintf(
         out->peers_error, sizeof out->peers_error, "%s", k->consent.no > 0 ? k->consent.why : "");

@@ -1,52 +1,41 @@
-/* Failsafe: the store does not answer, and the owner asks all other nodes for their consent, that
- * they do not serve and leave the baton alone. One no, or one that is silent, and the lease goes
- * on running out. And the other way round: what another owner asks us, the group answers. */
+/* Failsafe mode: if the store is unreachable, the active node requests consent from all other
+ * nodes, which confirm that they are not serving and won't acquire the group. If any node refuses
+ * or does not reply, the lease runs out. The group decides on such requests from other nodes. */
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
 
-/* ---- We ask ---- */
-
-static void drop_round(struct controller *c)
-{
-    struct keeper_consent *s = &c->keeper->consent;
-    int i;
-
-    for (i = 0; i < c->group->n_nodes; i++) {
-        lease_keeper_drop(c, &s->ask[i]);
-    }
-    s->open = 0;
-}
-
-static void round_over(struct controller *c)
+static void evaluate_peer_consent_replies(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    struct keeper_consent *s = &k->consent;
-    int64_t stop_at_ms = lease_stop_at_ms(&k->times, s->asked_ms);
+    struct consent_state *s = &k->consent;
+    int64_t stop_at_ms = lease_service_stop_deadline_ms(&k->times, s->asked_ms);
     char at[16];
 
     if (s->no > 0) {
         controller_log(
             c, WORLD_WARNING, k->self, "failsafe",
-            "not all other nodes consent that this one serves: %s", s->why);
+            "not all peers consent to this node serving without etcd: %s", s->why);
         s->granted = false;
         return;
     }
     if (!s->granted) {
         controller_log(
             c, WORLD_WARNING, k->self, "failsafe",
-            "all other nodes consent that this one serves: serving until %s, and longer while they "
-            "consent",
-            lease_keeper_clock(c, stop_at_ms, at));
+            "all peers consent to this node serving without etcd: serving until %s, and longer "
+            "while they consent",
+            lease_keeper_format_time(c, stop_at_ms, at));
     }
     s->granted = true;
-    lease_keeper_proven(c, stop_at_ms, true, "all other nodes consent that this one serves");
+    lease_keeper_report_stop_deadline(
+        c, stop_at_ms, true, "all peers consent to this node serving without etcd");
 }
 
-static void on_consent(void *arg, uint64_t request, const struct world_result *result)
+static void on_peer_reply_to_keep_serving(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_consent *s = &c->keeper->consent;
+    struct consent_state *s = &c->keeper->consent;
     int i;
 
     for (i = 0; i < c->group->n_nodes && s->ask[i] != request; i++) {
@@ -57,20 +46,22 @@ static void on_consent(void *arg, uint64_t request, const struct world_result *r
         snprintf(s->why, sizeof s->why, "%s: %.180s", group_node_name(c->group, i), result->detail);
     }
     if (--s->open == 0) {
-        round_over(c);
+        evaluate_peer_consent_replies(c);
     }
 }
 
-static void ask_all(struct controller *c)
+static void ask_peers_to_serve_without_etcd(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    struct keeper_consent *s = &k->consent;
-    struct world_request request = lease_keeper_request(c, WORLD_PEER, k->times.renew_ms);
+    struct consent_state *s = &k->consent;
+    struct world_request request = lease_keeper_init_io_request(c, WORLD_PEER, k->times.renew_ms);
     int i;
 
-    drop_round(c);
+    for (i = 0; i < c->group->n_nodes; i++) {
+        controller_cancel_request(c, &s->ask[i]);
+    }
     s->asked_ms = world_now_ms(c->world);
-    s->no = 0;
+    s->open = s->no = 0;
     request.u.peer.op = WORLD_PEER_ASK;
     request.u.peer.owner = group_node_name(c->group, k->self);
     request.u.peer.epoch = c->group->epoch;
@@ -79,22 +70,24 @@ static void ask_all(struct controller *c)
         if (i != k->self) {
             request.u.peer.node = group_node_name(c->group, i);
             s->open++;
-            s->ask[i] = world_start(c->world, &request, on_consent, c);
+            s->ask[i] =
+                world_start_io_request(c->world, &request, on_peer_reply_to_keep_serving, c);
         }
     }
     if (s->open == 0) {
-        round_over(c);
+        evaluate_peer_consent_replies(c);
     }
 }
 
-/* Nobody asks while the store proves it. Half of the time is left for the others. */
-static int64_t when_to_ask(const struct controller *c)
+/* Returns when to ask the peers for consent to serve without etcd: once half of the time that the
+ * last lease renewal allows has passed. */
+static int64_t next_peer_consent_request_ms(const struct controller *c)
 {
     const struct lease_keeper *k = c->keeper;
     const struct group_peers *p = c->group->peers;
-    int64_t sent_ms = lease_sent_ms(&k->times, p->stop_at_ms);
+    int64_t sent_ms = lease_stop_deadline_to_renewal_ms(&k->times, p->stop_at_ms);
 
-    /* Our list of servers counts only if it is the agreed one. */
+    /* Asking all peers proves nothing unless all have the same list of servers. */
     if (!k->peer_consent || p->difference[0] != '\0' || c->group->owner != k->self ||
         world_now_ms(c->world) >= p->stop_at_ms) {
         return GROUP_NEVER_MS;
@@ -105,74 +98,75 @@ static int64_t when_to_ask(const struct controller *c)
     return sent_ms + (p->stop_at_ms - sent_ms) / 2;
 }
 
-static void due(void *arg, uint64_t request, const struct world_result *result)
+static void on_consent_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
     c->keeper->consent.timer = 0;
-    ask_all(c);
-    peer_consent_review(c);
+    ask_peers_to_serve_without_etcd(c);
+    peer_consent_update_timer(c);
 }
 
-void peer_consent_review(struct controller *c)
+void peer_consent_update_timer(struct controller *c)
 {
-    struct keeper_consent *s = &c->keeper->consent;
-    int64_t at_ms = when_to_ask(c);
+    struct consent_state *s = &c->keeper->consent;
+    int64_t at_ms = next_peer_consent_request_ms(c);
 
     if (s->timer != 0 && s->due_ms == at_ms) {
         return;
     }
-    lease_keeper_drop(c, &s->timer);
+    controller_cancel_request(c, &s->timer);
     s->due_ms = at_ms;
     if (at_ms != GROUP_NEVER_MS) {
-        s->timer = lease_keeper_sleep(c, at_ms, due);
+        s->timer = lease_keeper_set_timer(c, at_ms, on_consent_timer);
     }
     if (!c->group->peers->by_consent && s->granted) {
         s->granted = false;
     }
 }
 
-/* ---- We are asked ---- */
+static void on_peer_asks_to_keep_serving(
+    void *arg, uint64_t request, const struct world_result *result);
 
-static void heard(void *arg, uint64_t request, const struct world_result *result);
-
-void peer_consent_listen(struct controller *c)
+void peer_consent_listen_for_requests(struct controller *c)
 {
-    struct world_request request = lease_keeper_request(c, WORLD_PEER, KEEPER_WATCH_MS);
+    struct world_request request = lease_keeper_init_io_request(c, WORLD_PEER, WATCH_TIMEOUT_MS);
 
     request.u.peer.op = WORLD_PEER_LISTEN;
-    c->keeper->consent.listen = world_start(c->world, &request, heard, c);
+    c->keeper->consent.listen =
+        world_start_io_request(c->world, &request, on_peer_asks_to_keep_serving, c);
 }
 
-static void listen_again(void *arg, uint64_t request, const struct world_result *result)
+static void resume_listening_for_peers(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
     (void)result;
-    peer_consent_listen(arg);
+    peer_consent_listen_for_requests(arg);
 }
 
-static enum baton_err give_consent(
+static enum baton_err decide_if_peer_may_keep_serving(
     struct controller *c, const struct world_question *question, struct baton_error *error)
 {
-    struct group_event event = controller_event(c, GROUP_EV_CONSENT);
+    struct group_event event = controller_make_event(c, GROUP_EV_CONSENT);
     enum baton_err err;
 
     event.u.consent.owner = group_find_node(c->group, question->owner);
     event.u.consent.epoch = question->epoch;
-    event.u.consent.until_ms = event.now_ms + lease_hold_ms(question->consent_ms);
+    event.u.consent.until_ms = event.now_ms + lease_no_takeover_period_ms(question->consent_ms);
     if (event.u.consent.owner == GROUP_NOBODY || event.u.consent.owner == c->keeper->self) {
         return baton_fail(
             error, BATON_REFUSED, "%s is not one of the other nodes in this configuration",
             question->owner);
     }
-    if (question->consent_ms <= 0 || question->consent_ms > KEEPER_HOLD_MAX) {
+    if (question->consent_ms <= 0 || question->consent_ms > CONSENT_MAX_MS) {
         return baton_fail(
-            error, BATON_REFUSED, "consent can't be given for %lld ms",
+            error, BATON_REFUSED, "the requested consent time, %lld ms, is out of range",
             (long long)question->consent_ms);
     }
-    err = controller_feed(c, &event, error);
+    err = controller_handle_event(c, &event, error);
     if (err == BATON_OK) {
         c->keeper->consent.given_to = event.u.consent.owner;
         c->keeper->consent.given_ms = event.now_ms;
@@ -180,36 +174,31 @@ static enum baton_err give_consent(
     return err;
 }
 
-static void heard(void *arg, uint64_t request, const struct world_result *result)
+static void on_peer_asks_to_keep_serving(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
     struct lease_keeper *k = c->keeper;
     const struct world_question *question = result->question;
-    struct world_request answer = lease_keeper_request(c, WORLD_PEER, k->times.renew_ms);
-    struct baton_error error = {BATON_OK, "it does not serve here, and nobody takes the baton"};
+    struct world_request answer = lease_keeper_init_io_request(c, WORLD_PEER, k->times.renew_ms);
+    struct baton_error error = {
+        BATON_OK, "this node is not serving, and will not acquire the group"};
 
     (void)request;
     k->consent.listen = 0;
     if (result->outcome != WORLD_OK || question == NULL) {
-        k->consent.listen =
-            lease_keeper_sleep(c, world_now_ms(c->world) + k->times.renew_ms, listen_again);
+        k->consent.listen = lease_keeper_set_timer(
+            c, world_now_ms(c->world) + k->times.renew_ms, resume_listening_for_peers);
         return;
     }
     answer.u.peer.op = WORLD_PEER_ANSWER;
     answer.u.peer.ticket = question->ticket;
-    answer.u.peer.yes = give_consent(c, question, &error) == BATON_OK;
+    answer.u.peer.yes = decide_if_peer_may_keep_serving(c, question, &error) == BATON_OK;
     answer.u.peer.why = error.text;
     controller_log(
         c, WORLD_WARNING, k->self, "failsafe",
-        "%s can't reach the store and asks whether this node leaves it the baton: %s%s%s",
+        "%s can't reach etcd and asks whether it may remain the active node: %s%s%s",
         question->owner, answer.u.peer.yes ? "yes" : "no", answer.u.peer.yes ? "" : ", ",
         answer.u.peer.yes ? "" : error.text);
-    k->consent.listen = world_start(c->world, &answer, listen_again, c);
-}
-
-void peer_consent_stop(struct controller *c)
-{
-    drop_round(c);
-    lease_keeper_drop(c, &c->keeper->consent.timer);
-    lease_keeper_drop(c, &c->keeper->consent.listen);
+    k->consent.listen = world_start_io_request(c->world, &answer, resume_listening_for_peers, c);
 }

@@ -10,67 +10,66 @@
 #include <stdio.h>
 #include <string.h>
 
-/* ---- The active node ---- */
-
-void prepare_run(struct controller *c, struct act_step *step, int target)
+void prepare_ask_target_to_take_over(struct controller *c, struct running_step *step, int target)
 {
-    struct keeper_prepare *p = &c->keeper->prepare;
+    struct prepare_state *p = &c->keeper->prepare;
 
     p->step = step;
     p->target = target;
-    /* Random, so that no reply to an earlier request matches, of whichever node or run. */
+    /* The request id is random, so that no reply to an earlier request can match it. */
     p->request.id = (int64_t)(c->world->ops->random(c->world) >> 11) | 1;
     text_copy(p->request.target, sizeof p->request.target, group_node_name(c->group, target));
 }
 
-void prepare_cancel(struct controller *c, const struct act_step *step)
+void prepare_cancel_takeover_request(struct controller *c)
 {
-    if (c->keeper != NULL && c->keeper->prepare.step == step) {
+    if (c->keeper != NULL && c->keeper->prepare.step != NULL) {
         c->keeper->prepare.step = NULL;
         memset(&c->keeper->prepare.request, 0, sizeof c->keeper->prepare.request);
     }
 }
 
-static void read_reply(struct controller *c, const struct group_member *target)
+static void handle_takeover_reply(struct controller *c, const struct group_member *target)
 {
-    struct keeper_prepare *p = &c->keeper->prepare;
-    struct act_step *step = p->step;
+    struct prepare_state *p = &c->keeper->prepare;
+    struct running_step *step = p->step;
 
     if (target != NULL && target->reply.id != p->request.id) {
         return;
     }
-    prepare_cancel(c, step);
+    prepare_cancel_takeover_request(c);
     if (target == NULL) {
-        executor_end(step, GROUP_UNKNOWN, false, "its lease has expired");
+        executor_end_operation_step(
+            step, GROUP_UNKNOWN, false, "the target node's lease has expired");
     } else if (target->reply.refusal[0] != '\0') {
-        executor_end(step, GROUP_FAIL, false, target->reply.refusal);
+        executor_end_operation_step(step, GROUP_FAIL, false, target->reply.refusal);
     } else {
-        executor_end(step, GROUP_OK, false, "it agrees to take over");
+        executor_end_operation_step(step, GROUP_OK, false, "the target node agrees to take over");
     }
 }
 
-/* ---- The target ---- */
-
-static void on_guardian_checked(void *arg, uint64_t request, const struct world_result *result)
+static void on_guardian_readiness_reply(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_prepare *p = &c->keeper->prepare;
+    struct prepare_state *p = &c->keeper->prepare;
 
     (void)request;
     p->guardian_check = 0;
     if (result->outcome == WORLD_UNKNOWN || result->refused) {
         snprintf(
-            p->guardian_error, sizeof p->guardian_error, "its guardian is not ready: %.200s",
-            result->detail);
+            p->guardian_error, sizeof p->guardian_error,
+            "baton-guardian is not ready on that node: %.200s", result->detail);
     }
-    controller_settle(c);
+    controller_run_post_event_work(c);
 }
 
-static void read_request(struct controller *c, const struct group_member *active)
+static void handle_takeover_request(struct controller *c, const struct group_member *active)
 {
-    struct keeper_prepare *p = &c->keeper->prepare;
-    struct world_request check = lease_keeper_request(c, WORLD_GUARD, c->keeper->times.renew_ms);
-    struct group_event event = controller_event(c, GROUP_EV_PREPARE);
+    struct prepare_state *p = &c->keeper->prepare;
+    struct world_request check =
+        lease_keeper_init_io_request(c, WORLD_GUARD, c->keeper->times.renew_ms);
+    struct group_event event = controller_make_event(c, GROUP_EV_PREPARE);
     bool for_us = active != NULL &&
                   strcmp(active->request.target, group_node_name(c->group, c->keeper->self)) == 0;
     int64_t id = for_us ? active->request.id : 0;
@@ -80,20 +79,21 @@ static void read_request(struct controller *c, const struct group_member *active
     }
     p->received_id = id;
     p->guardian_error[0] = '\0';
-    lease_keeper_drop(c, &p->guardian_check);
+    controller_cancel_request(c, &p->guardian_check);
     if (id == 0) {
         return;
     }
-    if (guardian_control_wanted(c)) {
+    if (c->keeper->guardian) {
         check.u.guard.op = WORLD_GUARD_ASK;
-        p->guardian_check = world_start(c->world, &check, on_guardian_checked, c);
+        p->guardian_check =
+            world_start_io_request(c->world, &check, on_guardian_readiness_reply, c);
     }
-    controller_take(c, &event, NULL);
+    controller_pass_event_to_group(c, &event, NULL);
 }
 
-void prepare_review(struct controller *c)
+void prepare_answer_takeover_request(struct controller *c)
 {
-    struct keeper_prepare *p = &c->keeper->prepare;
+    struct prepare_state *p = &c->keeper->prepare;
     struct baton_error error = {BATON_OK, ""};
     enum group_answer agrees;
 
@@ -110,20 +110,13 @@ void prepare_review(struct controller *c)
     }
 }
 
-/* ---- Both ---- */
-
-void prepare_read(struct controller *c, const struct store_snapshot *snapshot)
+void prepare_handle_takeover_messages(struct controller *c, const struct store_snapshot *snapshot)
 {
     struct lease_keeper *k = c->keeper;
     bool other = snapshot->owner >= 0 && snapshot->owner != k->self;
 
-    read_request(c, other ? snapshot->member[snapshot->owner] : NULL);
+    handle_takeover_request(c, other ? snapshot->member[snapshot->owner] : NULL);
     if (k->prepare.step != NULL) {
-        read_reply(c, snapshot->member[k->prepare.target]);
+        handle_takeover_reply(c, snapshot->member[k->prepare.target]);
     }
-}
-
-void prepare_stop(struct controller *c)
-{
-    lease_keeper_drop(c, &c->keeper->prepare.guardian_check);
 }

@@ -1,8 +1,8 @@
 /* Publishes this node's state for the other peers.
  *
  * Every write to the store is a new revision, which etcd keeps until it is compacted. So the state
- * is written only when it changes. Counters, latencies and measured values go along with a change
- * and never cause one. The lease, which makes no revision, tells the others that the state is
+ * is written only when it changes. Counters, latencies and measured values are included in a write
+ * but never cause one. The lease, which creates no revision, shows the peers that the state is
  * current. Between changes the publication is only verified. */
 #include "engine/controller/internal.h"
 
@@ -10,44 +10,45 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Into a text of the same size that is all zero. Cheap, as it is done after every event. */
-static void copy_text(char *to, const char *text)
+/* Copies a string into a zeroed buffer of the same size. No padding: this runs on every event. */
+static void copy_string_unpadded(char *to, const char *text)
 {
     memcpy(to, text, strlen(text) + 1);
 }
 
-static void describe_probe(
+static void fill_published_probe_result(
     struct group_member_probe *probe, const char *name, const struct group_health *health)
 {
-    copy_text(probe->name, name);
+    copy_string_unpadded(probe->name, name);
     probe->status = health->status;
     probe->last = health->last;
     probe->resting = health->resting;
     probe->run = health->run;
     probe->latency_us = health->latency_us;
     probe->value = health->value;
-    copy_text(probe->detail, health->detail);
+    copy_string_unpadded(probe->detail, health->detail);
 }
 
-static void describe_resources(const struct controller *c, struct group_member *member)
+static void fill_published_resource_states(const struct controller *c, struct group_member *member)
 {
     const struct group *g = c->group;
-    int self = c->keeper->self, unsettled = controller_unsettled_resource(g, self);
-    const struct group_start_failure *failure = controller_start_failure(c, self);
+    int self = c->keeper->self, unsettled = controller_failed_or_busy_resource(g, self);
+    const struct group_start_failure *failure = controller_last_failed_start(c, self);
 
     for (int i = 0; i < g->rules.n_resources; i++) {
         member->resource[i] = (uint8_t)g->node[self].resource[i].shown;
     }
     if (unsettled >= 0) {
-        copy_text(member->resource_detail, controller_resource_detail(c, self, unsettled));
+        copy_string_unpadded(
+            member->resource_detail, controller_resource_detail(c, self, unsettled));
     }
     if (failure != NULL) {
         member->start_failure = *failure;
     }
 }
 
-/* Returns how many bytes of it are filled in: those behind its last probe are not touched. */
-static size_t publish_describe(const struct controller *c, struct group_member *member)
+/* Fills in this node's state, and returns its size; unused probe entries are not touched. */
+static size_t fill_published_node_state(const struct controller *c, struct group_member *member)
 {
     const struct group *g = c->group;
     const struct group_node *n = &g->node[c->keeper->self];
@@ -62,39 +63,40 @@ static size_t publish_describe(const struct controller *c, struct group_member *
     member->belief_scope = member->may_run ? 0 : n->belief_scope;
     member->has_listener = n->listener[0] != '\0';
     member->healthy = n->healthy;
-    copy_text(member->state_why, n->state_why);
-    copy_text(member->health_why, n->health_why);
-    copy_text(member->status_why, n->status_why);
-    member->rests = (n->start_fails > 0 && world_now_ms(c->world) < n->start_rest_ms) ||
-                    g->peers->difference[0] != '\0' || n->maintenance[0] != '\0';
+    copy_string_unpadded(member->state_why, n->state_why);
+    copy_string_unpadded(member->health_why, n->health_why);
+    copy_string_unpadded(member->status_why, n->status_why);
+    member->unavailable = (n->start_fails > 0 && world_now_ms(c->world) < n->start_backoff_ms) ||
+                          g->peers->difference[0] != '\0' || n->maintenance[0] != '\0';
     member->blocked = (int)g->blocked;
     member->policy = policy_digest(c->policy);
     if (n->maintenance[0] != '\0') {
-        copy_text(member->maintenance, n->maintenance);
+        copy_string_unpadded(member->maintenance, n->maintenance);
         member->maintenance_since_ms = n->maintenance_wall.since_ms;
         member->maintenance_until_ms = n->maintenance_wall.until_ms;
     }
     member->request = c->keeper->prepare.request;
     member->reply = c->keeper->prepare.reply;
-    describe_resources(c, member);
+    fill_published_resource_states(c, member);
     member->n_probes = g->rules.n_probes;
     for (i = 0; i < g->rules.n_probes; i++) {
-        describe_probe(&member->probe[i], g->rules.probe[i].name, &n->health[i]);
+        fill_published_probe_result(&member->probe[i], g->rules.probe[i].name, &n->health[i]);
     }
     return size;
 }
 
-/* Do the others act on the difference? */
-static bool matters(const struct group_member *now, const struct group_member *then)
+/* Returns true if the two states differ in a field that the peers' decisions depend on. */
+static bool has_significant_state_change(
+    const struct group_member *now, const struct group_member *then)
 {
     int i;
 
     if (now->state != then->state || now->running != then->running ||
         now->healthy != then->healthy || now->may_run != then->may_run ||
         now->has_listener != then->has_listener || now->belief_scope != then->belief_scope ||
-        now->rests != then->rests || now->blocked != then->blocked || now->policy != then->policy ||
-        now->maintenance_until_ms != then->maintenance_until_ms ||
-        (now->status_why[0] == '\0') != (then->status_why[0] == '\0') || /* its first look */
+        now->unavailable != then->unavailable || now->blocked != then->blocked ||
+        now->policy != then->policy || now->maintenance_until_ms != then->maintenance_until_ms ||
+        (now->status_why[0] == '\0') != (then->status_why[0] == '\0') ||
         now->request.id != then->request.id || now->n_probes != then->n_probes ||
         memcmp(now->resource, then->resource, sizeof now->resource) != 0) {
         return true;
@@ -109,15 +111,16 @@ static bool matters(const struct group_member *now, const struct group_member *t
     return false;
 }
 
-/* A move waits for a new request or reply, so that is published without delay. */
-static bool is_awaited(const struct group_member *now, const struct group_member *then)
+/* Returns true for a new takeover request or reply, which is written to etcd without delay. */
+static bool has_new_takeover_message(
+    const struct group_member *now, const struct group_member *then)
 {
     return (now->request.id != 0 && now->request.id != then->request.id) ||
            now->reply.id != then->reply.id;
 }
 
-/* Is a probe on its way to another status, or back? Guards read that of other nodes, too. */
-static bool has_new_outcome(const struct group_member *now, const struct group_member *then)
+/* Returns true if a probe's last outcome has changed. Guards on other nodes read that outcome. */
+static bool has_new_probe_outcome(const struct group_member *now, const struct group_member *then)
 {
     for (int i = 0; i < now->n_probes; i++) {
         if (now->probe[i].last != then->probe[i].last ||
@@ -128,9 +131,9 @@ static bool has_new_outcome(const struct group_member *now, const struct group_m
     return false;
 }
 
-/* A node on which a probe has failed moves the service only to one that has passed the probe since:
- * the fault may be in what they share. So the first observation after such a failure is news. */
-static bool has_awaited_observation(const struct controller *c)
+/* Returns true if a peer is waiting for a fresh probe result from this node. After a probe fails,
+ * the service moves only to a node that has passed it since, because the fault may be shared. */
+static bool has_probe_result_awaited_by_peer(const struct controller *c)
 {
     const struct group *g = c->group;
     const struct lease_keeper *k = c->keeper;
@@ -156,8 +159,8 @@ static const char *skip_number(const char *text)
     return text;
 }
 
-/* Do two texts differ in more than their numbers? */
-static bool is_reworded(const char *a, const char *b)
+/* Returns true if two texts differ in more than their numbers. */
+static bool texts_differ_ignoring_numbers(const char *a, const char *b)
 {
     while (*(a = skip_number(a)) == *(b = skip_number(b)) && *a != '\0') {
         a++;
@@ -166,48 +169,50 @@ static bool is_reworded(const char *a, const char *b)
     return *a != *b;
 }
 
-/* Is something wrong for another reason than before? */
-static bool has_new_reason(const struct group_member *now, const struct group_member *then)
+/* Returns true if the reason for a failure has changed since it was last written to etcd. */
+static bool has_new_failure_reason(const struct group_member *now, const struct group_member *then)
 {
     for (int i = 0; i < now->n_probes; i++) {
         if (now->probe[i].last != GROUP_OK &&
-            is_reworded(now->probe[i].detail, then->probe[i].detail)) {
+            texts_differ_ignoring_numbers(now->probe[i].detail, then->probe[i].detail)) {
             return true;
         }
     }
-    return is_reworded(now->resource_detail, then->resource_detail) ||
-           (now->healthy != GROUP_YES && is_reworded(now->health_why, then->health_why)) ||
-           (now->running != GROUP_YES && is_reworded(now->status_why, then->status_why));
+    return texts_differ_ignoring_numbers(now->resource_detail, then->resource_detail) ||
+           (now->healthy != GROUP_YES &&
+            texts_differ_ignoring_numbers(now->health_why, then->health_why)) ||
+           (now->running != GROUP_YES &&
+            texts_differ_ignoring_numbers(now->status_why, then->status_why));
 }
 
-static bool has_changed(const struct group_member *now, const struct group_member *then)
+static bool has_node_state_changed(const struct group_member *now, const struct group_member *then)
 {
-    return matters(now, then) || has_new_outcome(now, then) ||
+    return has_significant_state_change(now, then) || has_new_probe_outcome(now, then) ||
            now->start_failure.wall_ms != then->start_failure.wall_ms ||
            strcmp(now->maintenance, then->maintenance) != 0 ||
            now->maintenance_since_ms != then->maintenance_since_ms;
 }
 
-/* A store that refuses writes must be known before a move needs it. */
-static void hear_refusal(struct controller *c, const struct world_result *result)
+/* Tracks whether etcd rejects writes, which must be known before a move needs etcd. */
+static void track_etcd_write_refusal(struct controller *c, const struct world_result *result)
 {
-    struct keeper_publication *p = &c->keeper->publication;
+    struct member_publication *p = &c->keeper->publication;
     bool refused = p->refusal[0] != '\0';
 
     if (result->outcome == WORLD_OK && refused) {
-        controller_log(c, WORLD_INFO, c->keeper->self, "store", "it can be written to again");
+        controller_log(c, WORLD_INFO, c->keeper->self, "store", "etcd accepts writes again");
         p->refusal[0] = '\0';
     } else if (result->refused && !refused) {
         controller_log(
             c, WORLD_ALERT, c->keeper->self, "store",
-            "nothing can be written to it, so the baton can't be passed on or taken: %s",
+            "etcd rejects writes, so no node can acquire or transfer the group: %s",
             result->detail);
         snprintf(p->refusal, sizeof p->refusal, "%s", result->detail);
     }
 }
 
-/* A node with another configuration takes no baton. A person is told before one is needed. */
-static void hear_difference(struct controller *c, const struct world_result *result)
+/* Logs a configuration mismatch early, because it keeps this node from becoming active. */
+static void track_config_mismatch(struct controller *c, const struct world_result *result)
 {
     struct lease_keeper *k = c->keeper;
     const char *now = result->difference != NULL ? result->difference : "";
@@ -217,54 +222,58 @@ static void hear_difference(struct controller *c, const struct world_result *res
     }
     if (result->difference != NULL) {
         controller_log(
-            c, WORLD_ALERT, k->self, "store", "this server takes no baton, because %s", now);
+            c, WORLD_ALERT, k->self, "store",
+            "this server can't become the active node, because %s", now);
     } else {
-        controller_log(c, WORLD_INFO, k->self, "store", "all servers have this configuration now");
+        controller_log(
+            c, WORLD_INFO, k->self, "store", "all servers now have the same configuration");
     }
     snprintf(k->publication.difference, sizeof k->publication.difference, "%s", now);
     if (k->lease.good_ms != 0) {
-        lease_keeper_proven(c, lease_stop_at_ms(&k->times, k->lease.good_ms), false, NULL);
+        lease_keeper_report_stop_deadline(
+            c, lease_service_stop_deadline_ms(&k->times, k->lease.good_ms), false, NULL);
     }
 }
 
-static void publish_answered(void *arg, uint64_t request, const struct world_result *result)
+static void on_node_state_published(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_publication *p = &c->keeper->publication;
+    struct member_publication *p = &c->keeper->publication;
 
     (void)request;
     p->request = 0;
-    hear_refusal(c, result);
-    hear_difference(c, result);
+    track_etcd_write_refusal(c, result);
+    track_config_mismatch(c, result);
     if (result->outcome != WORLD_OK) {
         p->made = false;
         p->next_ms = world_now_ms(c->world) + c->keeper->times.renew_ms;
     }
-    publish_review(c);
+    publish_node_state_if_changed(c);
 }
 
-static void on_verified(void *arg, uint64_t request, const struct world_result *result)
+static void on_published_state_verified(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_publication *p = &c->keeper->publication;
+    struct member_publication *p = &c->keeper->publication;
 
     (void)request;
     p->verification = 0;
     if (result->outcome == WORLD_FAIL) {
-        publish_afresh(c);
+        publish_schedule_state_rewrite(c);
     } else if (result->outcome == WORLD_UNKNOWN) {
         p->tried_ms = 0;
     }
-    hear_refusal(c, result);
-    hear_difference(c, result);
-    publish_review(c);
+    track_etcd_write_refusal(c, result);
+    track_config_mismatch(c, result);
+    publish_node_state_if_changed(c);
 }
 
-void publish_verify(struct controller *c)
+void publish_verify_state_in_etcd(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    struct keeper_publication *p = &k->publication;
-    struct world_request request = lease_keeper_request(c, WORLD_LEASE, k->times.renew_ms);
+    struct member_publication *p = &k->publication;
+    struct world_request request = lease_keeper_init_io_request(c, WORLD_LEASE, k->times.renew_ms);
     int64_t now_ms = world_now_ms(c->world);
 
     if (!p->made || p->request != 0 || p->verification != 0) {
@@ -275,29 +284,31 @@ void publish_verify(struct controller *c)
     if (request.u.lease.try_write) {
         p->tried_ms = now_ms;
     }
-    p->verification = world_start(c->world, &request, on_verified, c);
+    p->verification = world_start_io_request(c->world, &request, on_published_state_verified, c);
 }
 
-static void waited(void *arg, uint64_t request, const struct world_result *result)
+static void on_publish_timer(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
     c->keeper->publication.timer = 0;
-    publish_review(c);
+    publish_node_state_if_changed(c);
 }
 
-static void publish(struct controller *c, const struct group_member *member, size_t size)
+static void publish_node_state_to_etcd(
+    struct controller *c, const struct group_member *member, size_t size)
 {
-    struct keeper_publication *p = &c->keeper->publication;
-    struct world_request request = lease_keeper_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
+    struct member_publication *p = &c->keeper->publication;
+    struct world_request request =
+        lease_keeper_init_io_request(c, WORLD_LEASE, c->keeper->times.renew_ms);
 
-    lease_keeper_drop(c, &p->timer);
-    lease_keeper_drop(c, &p->verification);
-    if (has_changed(member, &p->last)) {
+    controller_cancel_request(c, &p->timer);
+    controller_cancel_request(c, &p->verification);
+    if (has_node_state_changed(member, &p->last)) {
         p->rewordings = 0;
-    } else if (has_new_reason(member, &p->last)) {
+    } else if (has_new_failure_reason(member, &p->last)) {
         p->rewordings++;
     }
     memset(&p->last, 0, sizeof p->last);
@@ -311,13 +322,13 @@ static void publish(struct controller *c, const struct group_member *member, siz
     p->next_ms = 0;
     request.u.lease.op = WORLD_LEASE_PUBLISH;
     request.u.lease.member = &p->last;
-    p->request = world_start(c->world, &request, publish_answered, c);
+    p->request = world_start_io_request(c->world, &request, on_node_state_published, c);
 }
 
-void publish_review(struct controller *c)
+void publish_node_state_if_changed(struct controller *c)
 {
     struct lease_keeper *k = c->keeper;
-    struct keeper_publication *p = &k->publication;
+    struct member_publication *p = &k->publication;
     struct group_member now;
     int64_t at_ms = p->next_ms;
     size_t size;
@@ -325,40 +336,35 @@ void publish_review(struct controller *c)
     if (!k->lease.ours || p->request != 0) {
         return;
     }
-    size = publish_describe(c, &now);
-    if (p->made && is_awaited(&now, &p->last)) {
+    size = fill_published_node_state(c, &now);
+    if (p->made && has_new_takeover_message(&now, &p->last)) {
         at_ms = 0;
-    } else if (p->made && (matters(&now, &p->last) || has_awaited_observation(c))) {
-        at_ms = p->made_ms + KEEPER_SOON_MS;
+    } else if (
+        p->made &&
+        (has_significant_state_change(&now, &p->last) || has_probe_result_awaited_by_peer(c))) {
+        at_ms = p->made_ms + PUBLISH_INTERVAL_MS;
     } else if (p->made) {
-        if (!has_changed(&now, &p->last) &&
-            (p->rewordings >= KEEPER_REWORDINGS_MAX || !has_new_reason(&now, &p->last))) {
+        if (!has_node_state_changed(&now, &p->last) &&
+            (p->rewordings >= PUBLISH_REWORDINGS_MAX || !has_new_failure_reason(&now, &p->last))) {
             return;
         }
         at_ms = p->made_ms + k->times.renew_ms;
     }
     if (at_ms <= world_now_ms(c->world)) {
-        publish(c, &now, size);
+        publish_node_state_to_etcd(c, &now, size);
         return;
     }
     if (p->timer == 0 || p->timer_ms != at_ms) {
-        lease_keeper_drop(c, &p->timer);
-        p->timer = lease_keeper_sleep(c, at_ms, waited);
+        controller_cancel_request(c, &p->timer);
+        p->timer = lease_keeper_set_timer(c, at_ms, on_publish_timer);
         p->timer_ms = at_ms;
     }
 }
 
-/* The store no longer has what was published. */
-void publish_afresh(struct controller *c)
+/* Schedules a new write of this node's state, because etcd no longer has the last one. */
+void publish_schedule_state_rewrite(struct controller *c)
 {
-    lease_keeper_drop(c, &c->keeper->publication.verification);
+    controller_cancel_request(c, &c->keeper->publication.verification);
     c->keeper->publication.made = false;
     c->keeper->publication.next_ms = 0;
-}
-
-void publish_stop(struct controller *c)
-{
-    lease_keeper_drop(c, &c->keeper->publication.request);
-    lease_keeper_drop(c, &c->keeper->publication.verification);
-    lease_keeper_drop(c, &c->keeper->publication.timer);
 }

@@ -1,42 +1,40 @@
-/* What the store says: watched without a pause, and told to the group, of each node what its
- * own Baton says of it first, then who has the baton. Each snapshot is told once. */
+/* Watches the group's keys in etcd, and passes each new version to the group once: first the state
+ * that each peer has published, then the owner. */
 #include "base/memory.h"
 #include "engine/controller/internal.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static void watched(void *arg, uint64_t request, const struct world_result *result);
+static void on_etcd_watch_reply(void *arg, uint64_t request, const struct world_result *result);
 
-void snapshot_watch(struct controller *c)
+void snapshot_start_etcd_watch(struct controller *c)
 {
-    struct keeper_snapshot *w = &c->keeper->snapshot;
-    struct world_request request = lease_keeper_request(c, WORLD_LEASE, KEEPER_WATCH_MS);
+    struct store_watch *w = &c->keeper->snapshot;
+    struct world_request request = lease_keeper_init_io_request(c, WORLD_LEASE, WATCH_TIMEOUT_MS);
 
-    if (w->request != 0 || w->timer != 0 || w->waits || grant_under_way(c)) {
+    if (w->request != 0 || w->timer != 0 || w->waits || grant_is_changing_owner(c)) {
         return;
     }
     request.u.lease.op = WORLD_LEASE_WATCH;
     request.u.lease.seen = w->revision;
     w->began_ms = world_now_ms(c->world);
-    w->request = world_start(c->world, &request, watched, c);
+    w->request = world_start_io_request(c->world, &request, on_etcd_watch_reply, c);
 }
 
-void snapshot_again(struct controller *c)
+void snapshot_restart_etcd_watch(struct controller *c)
 {
-    struct keeper_snapshot *w = &c->keeper->snapshot;
+    struct store_watch *w = &c->keeper->snapshot;
 
-    lease_keeper_drop(c, &w->request);
-    lease_keeper_drop(c, &w->timer);
-    snapshot_watch(c);
+    controller_cancel_request(c, &w->request);
+    controller_cancel_request(c, &w->timer);
+    snapshot_start_etcd_watch(c);
 }
 
-/* ---- The baton ---- */
-
-void snapshot_deliver(struct controller *c)
+void snapshot_send_etcd_owner_event(struct controller *c)
 {
-    struct keeper_snapshot *w = &c->keeper->snapshot;
-    struct group_event event = controller_event(c, GROUP_EV_STORE);
+    struct store_watch *w = &c->keeper->snapshot;
+    struct group_event event = controller_make_event(c, GROUP_EV_STORE);
 
     w->waits = false;
     event.u.store.epoch = w->epoch;
@@ -47,18 +45,18 @@ void snapshot_deliver(struct controller *c)
     event.u.store.how = w->how;
     event.u.store.why = w->why;
     if (c->group->peers != NULL) {
-        controller_take(c, &event, NULL);
+        controller_pass_event_to_group(c, &event, NULL);
     }
-    snapshot_watch(c);
+    snapshot_start_etcd_watch(c);
 }
 
-static void take_baton(struct controller *c, const struct store_snapshot *snapshot)
+static void track_group_owner_in_etcd(struct controller *c, const struct store_snapshot *snapshot)
 {
-    struct keeper_snapshot *w = &c->keeper->snapshot;
-    /* The lease of an earlier run may end before it is taken up. The first renewal would then prove
-     * a new one, to which no baton is bound. */
+    struct store_watch *w = &c->keeper->snapshot;
+    /* The lease of the previous batond process may expire before it is reused. The first renewal
+     * would then create a new lease, to which etcd's owner key is not bound. */
     bool mine = snapshot->mine && c->keeper->lease.ours;
-    /* A store that was restored from a backup can have another grant at the same revision. */
+    /* An etcd that was restored from a backup can have another owner at the same revision. */
     bool same = w->received && w->revision == snapshot->revision && w->mine == mine &&
                 w->epoch == snapshot->epoch && w->owner == snapshot->owner &&
                 w->granted_at == snapshot->granted_at;
@@ -75,21 +73,19 @@ static void take_baton(struct controller *c, const struct store_snapshot *snapsh
     if (same) {
         return;
     }
-    /* It was passed to us: the start steps come next, and the guardian before them. */
-    if (w->mine && guardian_control_wanted(c) && !guardian_control_stands(c) &&
-        guardian_control_arm(c)) {
+    /* Ownership was transferred to this node: arm the guardian before the start steps run. */
+    if (w->mine && !guardian_control_is_armed(c) && guardian_control_arm(c)) {
         w->waits = true;
         return;
     }
-    snapshot_deliver(c);
+    snapshot_send_etcd_owner_event(c);
 }
 
-/* ---- The others ---- */
-
-/* A group in shadow follows who is seen serving: their own Batons see it. */
-static void tell_shadow(struct controller *c, int node, const struct group_member *member)
+/* In shadow mode, turns a peer's published state into status and health events. */
+static void report_peer_state_in_shadow_mode(
+    struct controller *c, int node, const struct group_member *member)
 {
-    struct group_event event = controller_event(c, GROUP_EV_STATUS);
+    struct group_event event = controller_make_event(c, GROUP_EV_STATUS);
     struct group_status status = {.boot = ""};
 
     if (member != NULL && member->running != GROUP_UNSURE) {
@@ -100,41 +96,45 @@ static void tell_shadow(struct controller *c, int node, const struct group_membe
     }
     event.u.status.node = node;
     event.u.status.began_ms = event.now_ms;
-    event.u.status.detail = member != NULL ? member->status_why : "its Baton is silent";
-    controller_take(c, &event, NULL);
-    event = controller_event(c, GROUP_EV_VERDICT);
+    event.u.status.detail =
+        member != NULL ? member->status_why : "the node's batond is not responding";
+    controller_pass_event_to_group(c, &event, NULL);
+    event = controller_make_event(c, GROUP_EV_VERDICT);
     event.u.verdict.node = node;
     event.u.verdict.healthy = member != NULL ? member->healthy : GROUP_UNSURE;
-    event.u.verdict.why = member != NULL ? member->health_why : "its Baton is silent";
-    controller_take(c, &event, NULL);
+    event.u.verdict.why =
+        member != NULL ? member->health_why : "the node's batond is not responding";
+    controller_pass_event_to_group(c, &event, NULL);
 }
 
-static void warn_of_policy(struct controller *c, int node, const struct group_member *member)
+static void warn_if_peer_policy_differs(
+    struct controller *c, int node, const struct group_member *member)
 {
     if (member->policy != policy_digest(c->policy)) {
         controller_log(
             c, WORLD_WARNING, node, "policy",
-            "%s runs another policy, or another version of it, than this node: all of a group "
-            "should run the same",
+            "%s runs a different policy, or policy version, than this node: all nodes of a group "
+            "should run the same one",
             group_node_name(c->group, node));
     }
 }
 
-static void deliver_member(struct controller *c, int node)
+static void report_peer_state_to_group(struct controller *c, int node)
 {
-    struct group_event event = controller_event(c, GROUP_EV_MEMBER);
+    struct group_event event = controller_make_event(c, GROUP_EV_MEMBER);
 
     event.u.member.node = node;
     event.u.member.member = c->keeper->snapshot.member[node];
-    if (lease_keeper_shadow(c)) {
-        tell_shadow(c, node, event.u.member.member);
+    if (c->group->shadow) {
+        report_peer_state_in_shadow_mode(c, node, event.u.member.member);
     } else {
-        controller_take(c, &event, NULL);
+        controller_pass_event_to_group(c, &event, NULL);
     }
 }
 
-/* A probe has just failed on `node`, which may now wait to hear whether it passes here. */
-static void repeat_failed_probes(struct controller *c, int node)
+/* Repeats on this node the probes that have just failed on the peer `node`, which may need the
+ * results to decide on a failover. */
+static void rerun_probes_that_failed_on_peer(struct controller *c, int node)
 {
     const struct group *g = c->group;
 
@@ -143,21 +143,22 @@ static void repeat_failed_probes(struct controller *c, int node)
         int probe = slot->probe;
 
         if (slot->node == c->keeper->self && probe != CONTROLLER_STATUS_CHECK &&
-            !g->rules.probe[probe].external && !group_probe_rests(g, slot->node, probe) &&
+            !g->rules.probe[probe].external && !group_is_probe_inactive(g, slot->node, probe) &&
             g->node[slot->node].health[probe].status == GROUP_OK &&
             g->node[node].health[probe].status == GROUP_FAIL &&
             g->node[node].health[probe].since_ms == g->now_ms) {
-            schedule_ask_urgently(slot);
+            schedule_repeat_probe_rapidly(slot);
         }
     }
 }
 
-static void take_member(struct controller *c, int node, const struct group_member *member)
+static void apply_peer_state_from_etcd(
+    struct controller *c, int node, const struct group_member *member)
 {
-    struct keeper_snapshot *w = &c->keeper->snapshot;
+    struct store_watch *w = &c->keeper->snapshot;
     struct group_member **known = &w->member[node];
 
-    /* Both were all zero before they were filled in, their padding too. */
+    /* memcmp is safe: both structs, including their padding, were zeroed before use. */
     if (w->received &&
         (member == NULL || *known == NULL
              ? member == *known
@@ -165,7 +166,7 @@ static void take_member(struct controller *c, int node, const struct group_membe
         return;
     }
     if (member != NULL && *known == NULL) {
-        warn_of_policy(c, node, member);
+        warn_if_peer_policy_differs(c, node, member);
     }
     if (node == w->owner) {
         w->restored_until_ms = 0;
@@ -173,52 +174,39 @@ static void take_member(struct controller *c, int node, const struct group_membe
     memory_free(*known);
     *known =
         member != NULL ? memcpy(memory_resize(NULL, sizeof *member), member, sizeof *member) : NULL;
-    deliver_member(c, node);
-    repeat_failed_probes(c, node);
+    report_peer_state_to_group(c, node);
+    rerun_probes_that_failed_on_peer(c, node);
 }
 
-static void take_members(struct controller *c, const struct store_snapshot *snapshot)
+void snapshot_apply_pause_from_etcd(struct controller *c)
 {
-    for (int node = 0; node < c->group->n_nodes; node++) {
-        if (node != c->keeper->self) {
-            take_member(c, node, snapshot->member[node]);
-        }
-    }
-}
-
-/* ---- The pause ---- */
-
-void snapshot_pause(struct controller *c)
-{
-    const struct keeper_snapshot *w = &c->keeper->snapshot;
-    const struct keeper_forwarded *order = &c->keeper->order;
-    struct group_event event = controller_event(c, GROUP_EV_OPERATOR);
-    bool own = order->open && order->command == GROUP_CMD_RESUME;
+    const struct store_watch *w = &c->keeper->snapshot;
+    const struct pending_command *forwarding = &c->keeper->forwarding;
+    struct group_event event = controller_make_event(c, GROUP_EV_OPERATOR);
+    bool own = forwarding->open && forwarding->command == GROUP_CMD_RESUME;
 
     if (!w->received || w->paused == c->group->paused) {
         return;
     }
     if (!w->paused && c->group->blocked == GROUP_BLOCKED_EPOCH) {
-        return; /* an old copy of the store knows of no pause: nobody has ended it */
+        return; /* etcd lost the pause in a restore from backup; no operator has resumed */
     }
     event.u.operator.node = GROUP_NOBODY;
     event.u.operator.command = w->paused ? GROUP_CMD_PAUSE : GROUP_CMD_RESUME;
     event.u.operator.by = w->paused ? w->paused_why
-    : own                           ? order->by
+    : own                           ? forwarding->by
                                     : "an operator, for all nodes";
-    event.u.operator.reason = own && order->reason[0] != '\0' ? order->reason : NULL;
-    controller_feed(c, &event, NULL);
+    event.u.operator.reason = own && forwarding->reason[0] != '\0' ? forwarding->reason : NULL;
+    controller_handle_event(c, &event, NULL);
 }
 
-/* ---- The watch ---- */
-
-/* After an outage etcd gives each lease its whole time again, also that of an owner that has died
- * meanwhile. Our own lease shows that: it is still there after a silence that it can't survive. An
- * owner that is alive has asked for our consent, or has stopped and will publish that. */
-static void notice_restored_leases(struct controller *c, int owner, bool has_lease)
+/* Detects leases that etcd has restored. After an outage etcd resets every lease to its full TTL,
+ * even that of an owner that has died. The sign is that this node's lease has outlived its ttl. An
+ * owner that is alive has requested consent, or has stopped and will publish that. */
+static void detect_leases_revived_by_etcd(struct controller *c, int owner, bool has_lease)
 {
     struct lease_keeper *k = c->keeper;
-    struct keeper_snapshot *w = &k->snapshot;
+    struct store_watch *w = &k->snapshot;
     int64_t now_ms = world_now_ms(c->world), ttl_ms = k->times.ttl_ms;
     bool has_asked = k->consent.given_ms != 0 && now_ms - k->consent.given_ms < ttl_ms;
 
@@ -229,9 +217,9 @@ static void notice_restored_leases(struct controller *c, int owner, bool has_lea
     }
 }
 
-static void mark_current(struct controller *c)
+static void mark_etcd_snapshot_up_to_date(struct controller *c)
 {
-    struct keeper_snapshot *w = &c->keeper->snapshot;
+    struct store_watch *w = &c->keeper->snapshot;
 
     if (world_now_ms(c->world) >= w->restored_until_ms) {
         w->current_ms = world_now_ms(c->world);
@@ -239,95 +227,94 @@ static void mark_current(struct controller *c)
     }
 }
 
-/* The watch would have brought any news. A peer publishes only changes: while it has its lease,
- * what it published last is still so. The group may have forgotten that, by a reload or a suspend.
- */
-void snapshot_confirm(struct controller *c)
+/* Marks our copy of etcd's keys as current after a lease renewal, since the watch would have
+ * reported any change. A peer's published state stays valid while it has its lease. Each is
+ * delivered again, because the group may have discarded it after a reload or a suspend. */
+void snapshot_refresh_after_renewal(struct controller *c)
 {
-    notice_restored_leases(c, c->keeper->snapshot.owner, true);
-    mark_current(c);
+    detect_leases_revived_by_etcd(c, c->keeper->snapshot.owner, true);
+    mark_etcd_snapshot_up_to_date(c);
     for (int node = 0; node < c->group->n_nodes; node++) {
         if (c->keeper->snapshot.member[node] != NULL) {
-            deliver_member(c, node);
+            report_peer_state_to_group(c, node);
         }
     }
 }
 
-static void snapshot_take(struct controller *c, const struct store_snapshot *snapshot)
+static void process_group_state_from_etcd(
+    struct controller *c, const struct store_snapshot *snapshot)
 {
-    struct keeper_snapshot *w = &c->keeper->snapshot;
+    struct store_watch *w = &c->keeper->snapshot;
     bool first = !w->received;
 
     if (w->silent) {
-        controller_log(c, WORLD_INFO, c->keeper->self, "store", "it answers again");
+        controller_log(c, WORLD_INFO, c->keeper->self, "store", "etcd answers again");
     }
     w->silent = false;
-    notice_restored_leases(c, snapshot->owner, snapshot->member[c->keeper->self] != NULL);
-    take_members(c, snapshot);
-    mark_current(c);
+    detect_leases_revived_by_etcd(c, snapshot->owner, snapshot->member[c->keeper->self] != NULL);
+    for (int node = 0; node < c->group->n_nodes; node++) {
+        if (node != c->keeper->self) {
+            apply_peer_state_from_etcd(c, node, snapshot->member[node]);
+        }
+    }
+    mark_etcd_snapshot_up_to_date(c);
     w->paused = snapshot->paused;
     snprintf(w->paused_why, sizeof w->paused_why, "%s", snapshot->paused_why);
-    take_baton(c, snapshot);
-    if (!lease_keeper_shadow(c)) {
-        forward_heard(c, snapshot, first);
-        prepare_read(c, snapshot);
+    track_group_owner_in_etcd(c, snapshot);
+    if (!c->group->shadow) {
+        forward_process_commands_in_etcd(c, snapshot, first);
+        prepare_handle_takeover_messages(c, snapshot);
     }
-    controller_settle(c);
-    snapshot_watch(c);
+    controller_run_post_event_work(c);
+    snapshot_start_etcd_watch(c);
 }
 
-static void rested(void *arg, uint64_t request, const struct world_result *result)
+static void on_etcd_watch_retry_timer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
 
     (void)request;
     (void)result;
     c->keeper->snapshot.timer = 0;
-    snapshot_watch(c);
+    snapshot_start_etcd_watch(c);
 }
 
-/* Another version's keys, or somebody's hand in them. */
-static void tell_left_out(struct controller *c, const char *text)
+/* Logs unreadable etcd keys, which come from another Baton version or from manual edits. */
+static void log_unreadable_etcd_keys(struct controller *c, const char *text)
 {
-    struct keeper_snapshot *w = &c->keeper->snapshot;
+    struct store_watch *w = &c->keeper->snapshot;
 
     if (strcmp(text, w->left_out) != 0 && text[0] != '\0') {
-        controller_log(c, WORLD_WARNING, c->keeper->self, "store", "can't be read: %s", text);
+        controller_log(
+            c, WORLD_WARNING, c->keeper->self, "store", "unreadable keys in etcd: %s", text);
     }
     snprintf(w->left_out, sizeof w->left_out, "%s", text);
 }
 
-static void watched(void *arg, uint64_t request, const struct world_result *result)
+static void on_etcd_watch_reply(void *arg, uint64_t request, const struct world_result *result)
 {
     struct controller *c = arg;
-    struct keeper_snapshot *w = &c->keeper->snapshot;
+    struct store_watch *w = &c->keeper->snapshot;
     bool silent = result->outcome != WORLD_OK && result->code != 0;
 
     (void)request;
     w->request = 0;
     if (result->outcome == WORLD_OK && result->snapshot != NULL) {
-        tell_left_out(c, result->snapshot->left_out);
-        snapshot_take(c, result->snapshot);
+        log_unreadable_etcd_keys(c, result->snapshot->left_out);
+        process_group_state_from_etcd(c, result->snapshot);
         return;
     }
     if (silent && !w->silent) {
         w->silent = true;
         controller_log(
-            c, WORLD_WARNING, c->keeper->self, "store", "no longer answers: %s", result->detail);
+            c, WORLD_WARNING, c->keeper->self, "store", "etcd no longer answers: %s",
+            result->detail);
     }
     if (silent || world_now_ms(c->world) == w->began_ms) {
-        w->timer =
-            lease_keeper_sleep(c, world_now_ms(c->world) + c->keeper->times.renew_ms, rested);
+        w->timer = lease_keeper_set_timer(
+            c, world_now_ms(c->world) + c->keeper->times.renew_ms, on_etcd_watch_retry_timer);
     } else {
-        snapshot_watch(c);
+        snapshot_start_etcd_watch(c);
     }
-}
-
-void snapshot_stop(struct controller *c)
-{
-    for (int node = 0; node < GROUP_NODES_MAX; node++) {
-        memory_free(c->keeper->snapshot.member[node]);
-    }
-    lease_keeper_drop(c, &c->keeper->snapshot.request);
-    lease_keeper_drop(c, &c->keeper->snapshot.timer);
 }

@@ -1,27 +1,26 @@
-/* What a group does next: one table of data (decision.c).
+/* The decision table, which selects the next operation of a group (decision.c).
  *
- * The machine (fsm.h) says what one server may do. This table says what the group does, and keeps
- * two promises:
+ * The state machine (fsm.h) restricts one server. This table controls the group, and gives two
+ * guarantees:
  *
- *   never two    nothing is started while another server may still run the service
- *   never none   while nobody serves, nobody else can be serving and some server could serve,
- *                the group keeps trying; only leaving a server that serves is limited, and
- *                with failover="ask" a person decides whether another server is tried
+ *   never two    Nothing is started while another server may still run the service.
+ *   never none   While no server is or may be serving, and some server could serve, the group
+ *                keeps trying. Only moves away from a serving server are rate-limited. With
+ *                failover="ask" an operator decides whether another server is tried.
  *
- * It holds no plan of many steps that could be left half done. One order is given, its end is
- * awaited, and the table is asked again with what is known then: a move is what comes of asking it
- * three times. The facts are as of this moment. Exactly one row matches each set of them.
+ * There is no multi-step plan that could be left half done. One operation runs to its end, and then
+ * the table is consulted again with the current facts; a move takes several lookups. Exactly one
+ * row matches each set of facts.
  *
- * Pure: no I/O, no allocation, no clock, no state of its own.
- */
+ * The functions are pure: no I/O, no allocation, no clock and no internal state. */
 #ifndef BATON_ENGINE_GROUP_DECISION_H
 #define BATON_ENGINE_GROUP_DECISION_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Each in one sentence: decision_fact_meaning. The owner is the server that was granted the baton
- * last. SERVES, PART, OUT and UNSEEN say how it is: exactly one of them is true. */
+/* The inputs of the decision table; decision_fact_meaning describes each. The owner is the server
+ * with the latest grant. Exactly one of SERVES, PARTIAL, CLEAR and UNSEEN describes the owner. */
 enum decision_fact {
     DECISION_BUSY = 1 << 0,
     DECISION_UNSURE = 1 << 1,
@@ -38,7 +37,7 @@ enum decision_fact {
     DECISION_REPAIRABLE = 1 << 12,
     DECISION_FENCEABLE = 1 << 13,
     DECISION_ASK = 1 << 14,
-    /* At most one of these is true, and it has a row of its own. */
+    /* At most one of the following inputs is true; each has its own row in the decision table. */
     DECISION_UNPROVEN = 1 << 15,
     DECISION_FAILED_STOP = 1 << 16,
     DECISION_STARTING = 1 << 17,
@@ -51,58 +50,55 @@ enum decision_fact {
 
 enum decision_operation {
     DECISION_WAIT = 0,
-    DECISION_NOTIFY, /* wait, and tell a person what is needed */
-    DECISION_ADOPT,  /* it is the owner from now on; nothing is touched */
+    DECISION_NOTIFY, /* wait, and notify an operator of what is needed */
+    DECISION_ADOPT,  /* make the server the owner, without starting or stopping anything */
     DECISION_STOP,
-    DECISION_START, /* on another server than the owner: the grant comes first */
+    DECISION_START, /* start the resources, first making the server the owner if needed */
     DECISION_REPAIR,
     DECISION_FENCE,
-    DECISION_RELEASE, /* give the lease back */
+    DECISION_RELEASE, /* peer mode: release the group's ownership in etcd */
 };
 #define DECISION_OPERATIONS 8
 
 enum decision_server {
     DECISION_NOBODY = 0,
     DECISION_OWNER,
-    DECISION_NEXT,       /* the best place for the service now */
-    DECISION_OTHER_ONE,  /* of DECISION_OTHER, the first */
-    DECISION_HIDDEN_ONE, /* of DECISION_HIDDEN, the first */
-    DECISION_IN_THE_WAY, /* of DECISION_FENCEABLE */
-    DECISION_THAT_ONE,   /* of a fact that has a row of its own */
+    DECISION_NEXT,       /* the best server for the service now */
+    DECISION_OTHER_ONE,  /* the first other server that is reachable and may run the service */
+    DECISION_HIDDEN_ONE, /* the first other server that is unreachable and may run it */
+    DECISION_IN_THE_WAY, /* the server to fence if DECISION_FENCEABLE is true */
+    DECISION_THAT_ONE,   /* the server that a special-case input, such as a failed stop, names */
 };
 #define DECISION_SERVERS 7
 
 struct decision_row {
-    int id;               /* stable: history, tests and manual name rows by it */
-    unsigned needs, bars; /* facts that must be true, and false */
-    enum decision_operation order;
+    int id;                   /* stable row number, used by the history, tests and manual */
+    unsigned needs, excludes; /* inputs that must be true, and false, for this decision */
+    enum decision_operation operation;
     enum decision_server server;
-    const char *why; /* one sentence, for people */
+    const char *why; /* one-sentence reason that is shown to users */
 };
 
-/* Does the row begin an operation? */
-static inline bool decision_acts(const struct decision_row *row)
+static inline bool decision_begins_operation(const struct decision_row *row)
 {
-    return row->order != DECISION_WAIT && row->order != DECISION_NOTIFY;
+    return row->operation != DECISION_WAIT && row->operation != DECISION_NOTIFY;
 }
 
-/* The table itself, in the order of the numbers. */
-const struct decision_row *decision_rows(size_t *count);
+const struct decision_row *decision_table_rows(size_t *count);
 
-/* Can these facts be true together? */
-bool decision_possible(unsigned facts);
+bool decision_are_facts_possible(unsigned facts);
 
-/* The one row that matches. The facts are possible ones. */
-const struct decision_row *decision_take(unsigned facts);
+/* Returns the one decision table row that matches `facts` (see decision_are_facts_possible). */
+const struct decision_row *decision_find_row(unsigned facts);
 
-/* "busy", "start", "the owner". Never NULL. */
+/* Return the display texts of facts, operations and servers, such as "busy". Never NULL. */
 const char *decision_fact_name(enum decision_fact fact);
 const char *decision_fact_meaning(enum decision_fact fact);
-const char *decision_operation_name(enum decision_operation order);
-const char *decision_server_name(enum decision_server server); /* "": nobody */
+const char *decision_operation_name(enum decision_operation operation);
+const char *decision_server_role_name(enum decision_server server); /* "" for DECISION_NOBODY */
 
-/* The table for people, in lines of 80 columns at most. As snprintf: returns the length needed,
- * writes at most `size`. */
+/* Formats the decision table as text of at most 80 columns. Like snprintf, writes at most `size`
+ * bytes and returns the length needed. */
 size_t decision_print_text(char *buffer, size_t size);
 
 #endif

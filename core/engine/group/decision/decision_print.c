@@ -1,4 +1,4 @@
-/* The table of decisions as text for people. */
+/* Formats the decision table as plain text. */
 #include "base/text.h"
 #include "decision.h"
 
@@ -8,8 +8,8 @@
 #define COLUMNS  80
 #define TEXT_MAX 256
 
-/* The rest of a line that has `indent` columns already, and lines below it that begin there. */
-static void put_folded(struct text_buffer *out, int indent, const char *text)
+/* Appends `text` word-wrapped, with all lines beginning at column `indent`. */
+static void append_word_wrapped_text(struct text_buffer *out, int indent, const char *text)
 {
     int column = indent;
 
@@ -27,20 +27,22 @@ static void put_folded(struct text_buffer *out, int indent, const char *text)
     text_append(out, "\n");
 }
 
-/* What all rows from one on have in common is said once. */
+/* Headings of the printed decision table: the conditions common to the rows from `first` on. */
 static const struct {
     int first;
-    unsigned bars;
+    unsigned excludes;
     const char *text;
-} parts[] = {
+} sections[] = {
     {10, 0, "Before anything else:"},
-    {20, DECISION_BUSY | DECISION_UNSURE, "If no order is under way, and all servers were asked:"},
+    {20, DECISION_BUSY | DECISION_UNSURE,
+     "If no operation is in progress, and all servers were checked:"},
     {40, DECISION_BUSY | DECISION_UNSURE | DECISION_PAUSED | DECISION_OTHER,
-     "If nothing runs beside the active node either, and the group is not paused:"},
+     "If also no other node might be running the service, and there is no pause:"},
 };
-#define PARTS (sizeof parts / sizeof parts[0])
+#define SECTIONS (sizeof sections / sizeof sections[0])
 
-static void put_row(struct text_buffer *out, const struct decision_row *row, unsigned said)
+static void append_decision_table_row(
+    struct text_buffer *out, const struct decision_row *row, unsigned implied)
 {
     char text[TEXT_MAX] = "";
     size_t used = 0;
@@ -48,7 +50,7 @@ static void put_row(struct text_buffer *out, const struct decision_row *row, uns
 
     for (i = 0; i < 2 * DECISION_FACTS; i++) {
         unsigned bit = 1u << i % DECISION_FACTS;
-        unsigned set = i < DECISION_FACTS ? row->needs : row->bars & ~said;
+        unsigned set = i < DECISION_FACTS ? row->needs : row->excludes & ~implied;
 
         if ((set & bit) != 0) {
             used += (size_t)snprintf(
@@ -57,38 +59,39 @@ static void put_row(struct text_buffer *out, const struct decision_row *row, uns
         }
     }
     text_append(
-        out, "%3d  %-6s %-10s  ", row->id, decision_operation_name(row->order),
-        decision_server_name(row->server));
-    put_folded(out, 24, text);
+        out, "%3d  %-6s %-10s  ", row->id, decision_operation_name(row->operation),
+        decision_server_role_name(row->server));
+    append_word_wrapped_text(out, 24, text);
     text_append(out, "     ");
-    put_folded(out, 5, row->why);
+    append_word_wrapped_text(out, 5, row->why);
 }
 
 size_t decision_print_text(char *buffer, size_t size)
 {
     struct text_buffer out = {buffer, size, 0};
     const struct decision_row *rows;
-    size_t count, i, part = 0;
+    size_t count, i, section = 0;
     unsigned fact;
 
-    rows = decision_rows(&count);
-    put_folded(
+    rows = decision_table_rows(&count);
+    append_word_wrapped_text(
         &out, 0,
-        "What a group does next. One row matches what is true now; its order is given, its end "
-        "awaited, and the table is asked again. \"tell\" means: wait, and notify a person.");
-    text_append(&out, "\nrow  order              if\n");
+        "This table selects the next operation of a group. Exactly one row matches the current "
+        "facts. Baton runs that row's operation, waits for it to end, and consults the table "
+        "again. \"notify\" means: wait, and notify an operator.");
+    text_append(&out, "\nrow  operation          if\n");
     for (i = 0; i < count; i++) {
-        if (part < PARTS && rows[i].id >= parts[part].first) {
-            text_append(&out, "\n%s\n", parts[part++].text);
+        if (section < SECTIONS && rows[i].id >= sections[section].first) {
+            text_append(&out, "\n%s\n", sections[section++].text);
         }
-        put_row(&out, &rows[i], parts[part - 1].bars);
+        append_decision_table_row(&out, &rows[i], sections[section - 1].excludes);
     }
     text_append(
         &out, "\n"
               "What the facts mean. The active node is the node with the latest grant.\n\n");
     for (fact = 1; fact < 1u << DECISION_FACTS; fact <<= 1) {
-        text_append(&out, "%-8s", decision_fact_name((enum decision_fact)fact));
-        put_folded(&out, 8, decision_fact_meaning((enum decision_fact)fact));
+        text_append(&out, "%-14s", decision_fact_name((enum decision_fact)fact));
+        append_word_wrapped_text(&out, 14, decision_fact_meaning((enum decision_fact)fact));
     }
     return out.len;
 }

@@ -1,26 +1,26 @@
 #include "situation.h"
 
-static bool is_place(const struct situation *now, int i)
+static bool can_run_service(const struct situation *now, int i)
 {
     const struct situation_server *s = &now->server[i];
 
-    return s->seen && !s->rests && !s->maintenance && !s->lacks;
+    return s->seen && !s->backs_off && !s->maintenance && !s->lacks;
 }
 
-static bool owner_serves(const struct situation *now)
+static bool is_owner_serving(const struct situation *now)
 {
     return now->owner != GROUP_NOBODY && now->server[now->owner].seen &&
            now->server[now->owner].serves;
 }
 
-static bool is_stuck(const struct situation *now)
+static bool has_failed_stop(const struct situation *now)
 {
     return now->stuck != GROUP_NOBODY && now->server[now->stuck].seen &&
            !now->server[now->stuck].clear;
 }
 
-/* Is `a` a better place than `b`, which has the higher priority, where nobody serves? */
-static bool is_better(const struct situation *now, int a, int b)
+/* Returns true if server `a` is a better target than server `b`, which has the higher priority. */
+static bool is_better_target(const struct situation *now, int a, int b)
 {
     const struct situation_server *x = &now->server[a], *y = &now->server[b];
 
@@ -30,8 +30,8 @@ static bool is_better(const struct situation *now, int a, int b)
     if ((a == now->target) != (b == now->target)) {
         return a == now->target;
     }
-    if (x->badly != y->badly) {
-        return y->badly;
+    if (x->unhealthy != y->unhealthy) {
+        return y->unhealthy;
     }
     if (x->fails != y->fails) {
         return x->fails < y->fails;
@@ -39,78 +39,80 @@ static bool is_better(const struct situation *now, int a, int b)
     return a == now->worked;
 }
 
-static int best_place(const struct situation *now)
+static int find_best_server(const struct situation *now)
 {
     int i, best = GROUP_NOBODY;
 
     for (i = 0; i < now->n_servers; i++) {
-        if (is_place(now, i) && (best == GROUP_NOBODY || is_better(now, i, best))) {
+        if (can_run_service(now, i) && (best == GROUP_NOBODY || is_better_target(now, i, best))) {
             best = i;
         }
     }
     return best;
 }
 
-static bool is_wanted_elsewhere(const struct situation *now)
+static bool is_move_requested(const struct situation *now)
 {
     return now->leaves && now->target != GROUP_NOBODY && now->server[now->target].seen &&
            !now->server[now->target].maintenance;
 }
 
-/* The best place for the service now: the list behind "ready" and "away". */
-static int next_place(const struct situation *now)
+/* Returns the server that should run the service now, or GROUP_NOBODY. */
+static int choose_server_to_run_service(const struct situation *now)
 {
-    bool badly = now->owner != GROUP_NOBODY && now->server[now->owner].badly;
+    bool unhealthy = now->owner != GROUP_NOBODY && now->server[now->owner].unhealthy;
     int best;
 
-    if (owner_serves(now)) {
-        bool stays = is_stuck(now) && now->stuck == now->owner && !(now->may_fence && badly);
+    if (is_owner_serving(now)) {
+        bool stays =
+            has_failed_stop(now) && now->stuck == now->owner && !(now->may_fence && unhealthy);
 
-        return !stays && is_wanted_elsewhere(now) ? now->target : now->owner;
+        return !stays && is_move_requested(now) ? now->target : now->owner;
     }
-    if (is_stuck(now) && !(now->stuck == now->owner && now->may_fence)) {
-        return is_place(now, now->stuck) ? now->stuck : GROUP_NOBODY; /* completed where it is */
+    if (has_failed_stop(now) && !(now->stuck == now->owner && now->may_fence)) {
+        return can_run_service(now, now->stuck) ? now->stuck
+                                                : GROUP_NOBODY; /* restart the service in place */
     }
-    best = best_place(now);
-    /* While a failover waits for a person, the server that had the service is tried again. */
-    return now->asks && now->home != GROUP_NOBODY && is_place(now, now->home) &&
+    best = find_best_server(now);
+    /* While a failover waits for approval, the server that last ran the service is tried again. */
+    return now->needs_approval && now->home != GROUP_NOBODY && can_run_service(now, now->home) &&
                    !now->server[best].serves
                ? now->home
                : best;
 }
 
-/* Could a server serve once `in_the_way` is fenced, or does it already? */
-static bool another_could(const struct situation *now, int in_the_way)
+/* Returns true if another server serves already, or could serve once `blocker` is fenced. */
+static bool can_another_server_serve(const struct situation *now, int blocker)
 {
     for (int i = 0; i < now->n_servers; i++) {
         bool runs = now->server[i].seen && !now->server[i].clear;
 
-        if (i != in_the_way && (is_place(now, i) || (runs && i != now->owner) ||
-                                (i == now->owner && owner_serves(now)))) {
+        if (i != blocker && (can_run_service(now, i) || (runs && i != now->owner) ||
+                             (i == now->owner && is_owner_serving(now)))) {
             return true;
         }
     }
     return false;
 }
 
-static bool may_fence(const struct situation *now, const struct situation_facts *facts)
+static bool is_fence_allowed(const struct situation *now, const struct situation_facts *facts)
 {
     int node = facts->server[DECISION_IN_THE_WAY];
 
     if (!now->may_fence || now->paused || node == GROUP_NOBODY ||
         node == facts->server[DECISION_NEXT] || !(now->server[node].silent || node == now->stuck) ||
-        !another_could(now, node)) {
+        !can_another_server_serve(now, node)) {
         return false;
     }
     if ((facts->set & DECISION_SERVES) == 0) {
         return true;
     }
-    /* Clients are answered. A planned move shoots nobody, nor does a server that is only unseen. */
+    /* While the owner serves, no planned move and no merely unreachable server causes a fence. */
     return (facts->set & DECISION_OTHER) != 0 ? (facts->set & DECISION_HIDDEN) == 0
-                                              : now->server[now->owner].badly;
+                                              : now->server[now->owner].unhealthy;
 }
 
-static enum decision_fact owner_is(const struct situation *now, int owner)
+static enum decision_fact classify_owner_service_state(const struct situation *now, int owner)
 {
     if (owner == GROUP_NOBODY && now->elsewhere) {
         return DECISION_UNSEEN;
@@ -124,21 +126,23 @@ static enum decision_fact owner_is(const struct situation *now, int owner)
     return now->server[owner].serves ? DECISION_SERVES : DECISION_PARTIAL;
 }
 
-static void add_fact(struct situation_facts *facts, enum decision_fact fact, bool is_true)
+static void set_fact_flag_if(struct situation_facts *facts, enum decision_fact fact, bool is_true)
 {
     facts->set |= is_true ? (unsigned)fact : 0;
 }
 
-/* Is `a` to be stopped before `b`, which has the higher priority? */
-static bool is_more_urgent(const struct situation_server *a, const struct situation_server *b)
+/* Returns true if server `a` should be stopped before server `b`, which has the higher priority. */
+static bool should_stop_server_first(
+    const struct situation_server *a, const struct situation_server *b)
 {
-    return b->stop_rests || (a->newcomer && !a->stop_rests && !b->newcomer);
+    return b->stop_backs_off || (a->newcomer && !a->stop_backs_off && !b->newcomer);
 }
 
-/* Who owns the group, and who may run the service beside it. */
-static void find_servers(const struct situation *now, int owner, struct situation_facts *facts)
+/* Sets the facts about the owner, and about the other servers that may run the service. */
+static void compute_facts_on_running_servers(
+    const struct situation *now, int owner, struct situation_facts *facts)
 {
-    facts->set = owner_is(now, owner);
+    facts->set = classify_owner_service_state(now, owner);
     for (int i = 0; i < DECISION_SERVERS; i++) {
         facts->server[i] = GROUP_NOBODY;
     }
@@ -148,16 +152,18 @@ static void find_servers(const struct situation *now, int owner, struct situatio
         int *first = &facts->server[seen ? DECISION_OTHER_ONE : DECISION_HIDDEN_ONE];
 
         if (i != owner && !now->server[i].clear) {
-            add_fact(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
-            add_fact(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
-            if (*first == GROUP_NOBODY || is_more_urgent(&now->server[i], &now->server[*first])) {
+            set_fact_flag_if(facts, DECISION_OTHERS, seen && *first != GROUP_NOBODY);
+            set_fact_flag_if(facts, seen ? DECISION_OTHER : DECISION_HIDDEN, true);
+            if (*first == GROUP_NOBODY ||
+                should_stop_server_first(&now->server[i], &now->server[*first])) {
                 *first = i;
             }
         }
     }
 }
 
-static int in_the_way(const struct situation *now, const struct situation_facts *facts)
+static int find_unreachable_or_stuck_server(
+    const struct situation *now, const struct situation_facts *facts)
 {
     if (facts->server[DECISION_HIDDEN_ONE] != GROUP_NOBODY) {
         return facts->server[DECISION_HIDDEN_ONE];
@@ -165,56 +171,56 @@ static int in_the_way(const struct situation *now, const struct situation_facts 
     if ((facts->set & DECISION_UNSEEN) != 0) {
         return facts->server[DECISION_OWNER];
     }
-    return is_stuck(now) ? now->stuck : GROUP_NOBODY;
+    return has_failed_stop(now) ? now->stuck : GROUP_NOBODY;
 }
 
-/* A reload is no death: few bad answers of an owner don't count yet. But where another server runs,
- * it may have been moved there by hand, and they count at once. So they do for a repair: to restart
- * what is down is to start it. */
-static bool still_serves(const struct situation *now)
+/* Returns true if a failing owner still counts as serving, as during a service reload. There is no
+ * grace period if a repair is proposed, or another server runs the service (a manual move). */
+static bool is_owner_in_grace_period(const struct situation *now)
 {
     for (int i = 0; i < now->n_servers; i++) {
         if (i != now->owner && now->server[i].seen && !now->server[i].clear) {
             return false;
         }
     }
-    return now->owner != GROUP_NOBODY && now->server[now->owner].wavers && !now->repair;
+    return now->owner != GROUP_NOBODY && now->server[now->owner].in_grace && !now->repair;
 }
 
-static void find_facts(const struct situation *now, struct situation_facts *facts)
+static void compute_decision_table_facts(const struct situation *now, struct situation_facts *facts)
 {
     int *server = facts->server;
 
-    find_servers(now, now->owner, facts);
+    compute_facts_on_running_servers(now, now->owner, facts);
     if (now->recorded && (facts->set & DECISION_UNSEEN) != 0 &&
         (facts->set & DECISION_OTHER) != 0) {
-        /* Somebody may have moved it by hand: the record gives no right against one that runs. */
-        find_servers(now, GROUP_NOBODY, facts);
+        /* The service may have been moved by hand: a running server outranks the journal. */
+        compute_facts_on_running_servers(now, GROUP_NOBODY, facts);
     }
-    server[DECISION_NEXT] = next_place(now);
-    server[DECISION_IN_THE_WAY] = in_the_way(now, facts);
-    add_fact(facts, DECISION_UNSURE, now->unsure);
-    add_fact(facts, DECISION_PAUSED, now->paused);
-    add_fact(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
-    add_fact(
+    server[DECISION_NEXT] = choose_server_to_run_service(now);
+    server[DECISION_IN_THE_WAY] = find_unreachable_or_stuck_server(now, facts);
+    set_fact_flag_if(facts, DECISION_UNSURE, now->unsure);
+    set_fact_flag_if(facts, DECISION_PAUSED, now->paused);
+    set_fact_flag_if(facts, DECISION_READY, server[DECISION_NEXT] != GROUP_NOBODY);
+    set_fact_flag_if(
         facts, DECISION_AWAY,
         server[DECISION_NEXT] != GROUP_NOBODY && server[DECISION_NEXT] != server[DECISION_OWNER]);
-    add_fact(
+    set_fact_flag_if(
         facts, DECISION_ASK,
-        now->asks && (facts->set & DECISION_AWAY) != 0 && server[DECISION_NEXT] != now->home);
-    add_fact(
+        now->needs_approval && (facts->set & DECISION_AWAY) != 0 &&
+            server[DECISION_NEXT] != now->home);
+    set_fact_flag_if(
         facts, DECISION_REPAIRABLE,
         now->repair && (facts->set & (DECISION_SERVES | DECISION_PARTIAL)) != 0);
-    add_fact(facts, DECISION_FENCEABLE, may_fence(now, facts));
-    /* An order on a server that is silent, and may be fenced, is not waited for. */
-    add_fact(
+    set_fact_flag_if(facts, DECISION_FENCEABLE, is_fence_allowed(now, facts));
+    /* An operation on an unresponsive server that can be fenced does not make the group busy. */
+    set_fact_flag_if(
         facts, DECISION_BUSY,
         now->busy && ((facts->set & DECISION_FENCEABLE) == 0 ||
-                      server[DECISION_IN_THE_WAY] != now->ordered));
+                      server[DECISION_IN_THE_WAY] != now->busy_server));
 }
 
-/* The fact with a row of its own that is true of `node`, or 0. The other facts lead to `row`. */
-static unsigned find_node_fact(
+/* Returns the special case (such as a failed stop) that applies to `node`, or 0. */
+static unsigned find_special_case_for_node(
     const struct situation *now, const struct situation_facts *facts,
     const struct decision_row *row, int node)
 {
@@ -224,11 +230,12 @@ static unsigned find_node_fact(
     if (s->lease_free || s->lease_unused) {
         return s->lease_free ? DECISION_LEASE_FREE : DECISION_LEASE_UNUSED;
     }
-    if (s->drilled && row->order == DECISION_STOP && facts->server[row->server] == node && alone) {
+    if (s->drilled && row->operation == DECISION_STOP && facts->server[row->server] == node &&
+        alone) {
         return DECISION_DRILL;
     }
-    if (s->stop_rests) {
-        if (row->order == DECISION_STOP && facts->server[row->server] == node) {
+    if (s->stop_backs_off) {
+        if (row->operation == DECISION_STOP && facts->server[row->server] == node) {
             return DECISION_FAILED_STOP;
         }
     } else if (
@@ -236,35 +243,35 @@ static unsigned find_node_fact(
         (node != now->owner || (!alone && (facts->set & DECISION_AWAY) != 0))) {
         return DECISION_UNPROVEN;
     }
-    if (s->upkeep && !decision_acts(row) && !now->paused) {
+    if (s->upkeep && !decision_begins_operation(row) && !now->paused) {
         return DECISION_UPKEEP;
     }
     return s->starting && s->seen && node == now->owner && alone && !now->paused ? DECISION_STARTING
                                                                                  : 0;
 }
 
-const struct decision_row *situation_facts(
+const struct decision_row *situation_find_decision(
     const struct situation *now, struct situation_facts *facts)
 {
     const struct decision_row *row;
 
-    if (still_serves(now)) {
+    if (is_owner_in_grace_period(now)) {
         struct situation lenient = *now;
 
         lenient.server[now->owner].seen = lenient.server[now->owner].serves = true;
         lenient.server[now->owner].clear = false;
-        find_facts(&lenient, facts);
+        compute_decision_table_facts(&lenient, facts);
     } else {
-        find_facts(now, facts);
+        compute_decision_table_facts(now, facts);
     }
-    row = decision_take(facts->set);
+    row = decision_find_row(facts->set);
     for (int i = 0; i < now->n_servers; i++) {
-        unsigned fact = find_node_fact(now, facts, row, i);
+        unsigned fact = find_special_case_for_node(now, facts, row, i);
 
         if (fact != 0) {
             facts->set |= fact;
             facts->server[DECISION_THAT_ONE] = i;
-            return decision_take(facts->set);
+            return decision_find_row(facts->set);
         }
     }
     return row;

@@ -1,11 +1,10 @@
-/* What is known of a group at a moment, and what follows from it: the facts of the table of
- * decisions, and which server each of its orders means.
+/* Derives the facts of the decision table, and the server that each row refers to, from a snapshot
+ * of the group.
  *
- * The caller has done all that needs time or memory: how long a server is silent, how often a start
- * there failed, how long an owner is not left again. Here it is put together.
+ * The caller has already evaluated everything that depends on time or history: how long a server
+ * has been silent, how many starts failed, and damping.
  *
- * Pure, like decision.h. tests/decisions/situation.py has the same structs.
- */
+ * The functions are pure. tests/decisions/situation.py mirrors these structs. */
 #ifndef BATON_ENGINE_GROUP_SITUATION_H
 #define BATON_ENGINE_GROUP_SITUATION_H
 
@@ -13,52 +12,52 @@
 #include "engine/group/rules.h"
 
 struct situation_server {
-    bool seen;   /* it answered the last look, or answers a probe */
-    bool serves; /* all parts are up there, and clients are answered */
-    bool wavers; /* it has begun to answer badly, but too few times in a row to count */
-    bool badly;  /* the policy finds it unhealthy */
+    bool seen;      /* the server answered the last status check, or answers a probe */
+    bool serves;    /* all resources are running, and clients get responses */
+    bool in_grace;  /* the server has begun to fail, but not often enough in a row to count */
+    bool unhealthy; /* the policy considers the server unhealthy */
     bool clear;
-    bool silent;      /* it has answered nothing for so long that it may be fenced */
-    bool rests;       /* starts there failed, and the next one is not due yet */
-    bool maintenance; /* an operator has taken it out for maintenance */
-    bool lacks;       /* something is missing there that the policy needs for a start */
-    int fails;        /* starts in a row that failed */
-    bool stopped;     /* its status shows all resources as stopped */
-    bool stop_rests;  /* a stop has failed, and the next one is not due yet */
-    bool newcomer;    /* it runs an unexpected instance for which no stop has begun yet */
-    bool starting;    /* a resource is starting, within its timeout */
-    bool upkeep;      /* the policy has a remediation for it that may run on any node */
-    bool lease_free, lease_unused; /* see the facts of these names */
-    bool drilled; /* it owns the group, and an operator wants it fenced in place of a stop */
+    bool silent;         /* the server has been unreachable for long enough to be fenced */
+    bool backs_off;      /* a start has failed, and the retry is not due yet */
+    bool maintenance;    /* an operator has put the server into maintenance */
+    bool lacks;          /* a requirement for starting the service is not met */
+    int fails;           /* number of consecutive failed starts */
+    bool stopped;        /* the last status check shows all resources as stopped */
+    bool stop_backs_off; /* a stop has failed, and the retry is not due yet */
+    bool newcomer;       /* the server runs the service unexpectedly, and no stop has begun yet */
+    bool starting;       /* a resource is starting, within its timeout */
+    bool upkeep;         /* the policy has proposed a remediation that may run on any node */
+    bool lease_free, lease_unused; /* peer mode: the lease is to be acquired, or released */
+    bool drilled;                  /* the server is the owner, and a fence drill is to fence it */
 };
 
 struct situation {
-    int n_servers; /* in order of priority */
+    int n_servers; /* the servers are sorted by priority */
     struct situation_server server[GROUP_NODES_MAX];
-    int owner;      /* was granted the baton last */
-    bool elsewhere; /* somebody may own the group who is none of these servers */
-    bool recorded;  /* the owner is known from the journal only, and was not seen since the start */
-    bool busy;      /* an order is under way */
-    int ordered;    /* the server that carries out the order */
+    int owner;       /* the server that was last granted ownership */
+    bool elsewhere;  /* the owner may be a node that is not among these servers */
+    bool recorded;   /* only the journal names the owner, which has not answered since start-up */
+    bool busy;       /* an operation is in progress */
+    int busy_server; /* the server on which the operation runs */
     bool unsure, paused;
-    bool leaves;    /* an operator or the policy wants the service at `target`, though it serves */
-    int target;     /* of the move that is under way or asked for */
-    int worked;     /* was the last one to serve well */
-    int stuck;      /* was asked to stop a moment ago, and did not */
-    bool may_fence; /* the policy has a fence that did not fail a moment ago */
-    bool repair;    /* the policy wants to repair the owner, and has an attempt left */
-    bool asks;      /* only a person takes the service away from `home` */
-    int home;       /* served last */
+    bool leaves;         /* a move to `target` is requested, even if the owner serves */
+    int target;          /* target of the running or requested move */
+    int worked;          /* the last server on which the service worked */
+    int stuck;           /* a server on which a stop has recently failed */
+    bool may_fence;      /* a fence is configured, and has not failed recently */
+    bool repair;         /* the policy proposes to repair the owner, and has an attempt left */
+    bool needs_approval; /* moving the service away from `home` needs an operator's approval */
+    int home;            /* the server that was last Active */
 };
 
-/* The facts now, and the one server that each name of the table means, or GROUP_NOBODY. */
+/* The decision table's inputs, and the server (or GROUP_NOBODY) for each enum decision_server. */
 struct situation_facts {
     unsigned set;
     int server[DECISION_SERVERS];
 };
 
-/* Returns the row that the facts select. */
-const struct decision_row *situation_facts(
+/* Computes `facts` from the snapshot `now`, and returns the matching row of the decision table. */
+const struct decision_row *situation_find_decision(
     const struct situation *now, struct situation_facts *facts);
 
 #endif

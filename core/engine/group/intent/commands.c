@@ -1,57 +1,53 @@
-/* Proposals of the policy and commands of the operator: each sets an intent, or is refused with a
- * reason. */
+/* Executes the policy's proposals and the operator's commands, or refuses them with a reason. */
 #include "engine/group/internal.h"
 #include "engine/group/memory.h"
 
-/* ---- The policy's proposals ---- */
-
-enum baton_err commands_propose(
+enum baton_err commands_handle_proposed_move(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error)
 {
     int node = ev->u.propose.node;
     bool promote = ev->u.propose.on == FSM_PROMOTE;
-    enum baton_err err = group_may(g, node, ev->u.propose.on, error);
+    enum baton_err err = group_check_takeover_allowed(g, node, ev->u.propose.on, error);
 
-    if (err == BATON_OK && promote && facts_asks(g) && node != g->home) {
-        blocked_until_approved(g, fx, node);
+    if (err == BATON_OK && promote && facts_is_approval_required(g) && node != g->home) {
+        blocked_block_until_approved(g, fx, node);
         err = baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
     }
     if (err != BATON_OK) {
         if (promote && !g->paused && g->owner != GROUP_NOBODY &&
             g->node[node].healthy == GROUP_YES) {
-            /* The table tells a person, or has it fenced, when it is silent for long enough. */
-            g->node[g->owner].abandoned = !facts_seen(g, g->owner);
+            /* An owner that stays unreachable is later fenced, or reported to an operator. */
+            g->node[g->owner].abandoned = !facts_is_reachable(g, g->owner);
         }
         return err;
     }
-    intent_set(
+    intent_begin_move(
         g, fx,
         (struct group_intent){promote ? GROUP_MOVE_FAILOVER : GROUP_MOVE_FAILBACK, node, false,
                               false},
         ev->u.propose.why);
     if (g->alerts.wants == g->intent.kind) {
-        alert_drop(g);
+        alert_cancel_move_request(g);
     }
     return BATON_OK;
 }
 
-enum baton_err commands_remediation(
+enum baton_err commands_handle_remediation(
     struct group *g, const struct group_event *ev, struct baton_error *error)
 {
     g->repair = (struct group_repair){ev->u.remediation.why, ev->u.remediation.node,
                                       ev->u.remediation.remediation};
-    if (group_may_remediation(g, g->repair.node, g->repair.remediation, error) != BATON_OK ||
-        admit_repair(g, error) != BATON_OK) {
+    if (group_check_remediation_allowed(g, g->repair.node, g->repair.remediation, error) !=
+            BATON_OK ||
+        admission_check_repair_is_safe(g, error) != BATON_OK) {
         g->repair.why = NULL;
         return BATON_REFUSED;
     }
     return BATON_OK;
 }
 
-/* ---- The operator's commands ---- */
-
-static enum baton_err move_to(
+static enum baton_err begin_operator_move(
     struct group *g, struct group_effects *fx, int node, const struct group_event *ev,
     const char *why, struct baton_error *error)
 {
@@ -66,19 +62,20 @@ static enum baton_err move_to(
     }
     if (n->maintenance[0] != '\0') {
         return baton_fail(
-            error, BATON_REFUSED, "%s: %s; when that is over: baton maintenance %s %s --end",
+            error, BATON_REFUSED, "%s: %s; to end the maintenance: baton maintenance %s %s --end",
             n->name, n->maintenance, g->name, n->name);
     }
-    if (admit_intent(g, (struct group_intent){kind, node, true, fences}, error) != BATON_OK) {
+    if (admission_check_move_request(g, (struct group_intent){kind, node, true, fences}, error) !=
+        BATON_OK) {
         return BATON_REFUSED;
     }
     if ((n->healthy != GROUP_YES || n->state != FSM_STANDBY) && !force) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is %s: %s. --force moves there all the same, with a --reason",
+            error, BATON_REFUSED, "%s is %s: %s. To move there anyway, add --force and --reason",
             n->name,
             n->healthy == GROUP_NO       ? "not healthy"
             : n->healthy == GROUP_UNSURE ? "not known to be healthy"
-                                         : "not seen standing by",
+                                         : "not in state Standby",
             n->healthy == GROUP_YES ? n->status_why : n->health_why);
     }
     if (owner != NULL && owner->running == GROUP_YES && owner->state == FSM_ACTIVE) {
@@ -87,17 +84,19 @@ static enum baton_err move_to(
     for (int i = 0; i < g->n_nodes; i++) {
         g->node[i].stop_fails = 0;
     }
-    intent_set(g, fx, (struct group_intent){kind, node, true, fences}, why);
+    intent_begin_move(g, fx, (struct group_intent){kind, node, true, fences}, why);
     if (g->blocked == GROUP_BLOCKED_ASK) {
-        blocked_end(g, fx, why);
+        blocked_unblock_group(g, fx, why);
     }
 
-    override_take(g, fx, node);
+    override_pin_forced_node(g, fx, node);
     return BATON_OK;
 }
 
-/* Soon after a start the reason is often only that a probe was not asked often enough yet. */
-static enum baton_err nobody_fit(const struct group *g, struct baton_error *error)
+/* Refuses a move for lack of a healthy target. Names a node whose health is still unknown, as is
+ * common soon after start-up. */
+static enum baton_err fail_with_no_healthy_node_error(
+    const struct group *g, struct baton_error *error)
 {
     for (int i = 0; i < g->n_nodes; i++) {
         if (i != g->owner && g->node[i].healthy == GROUP_UNSURE) {
@@ -110,28 +109,29 @@ static enum baton_err nobody_fit(const struct group *g, struct baton_error *erro
     return baton_fail(error, BATON_REFUSED, "no node is healthy to take over");
 }
 
-/* An operator interrupts a start or a repair that has been waited for. */
-static enum baton_err command_move(
+/* Executes a failover or failback command, which may interrupt a long-running start or repair. */
+static enum baton_err execute_move_command(
     struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
     struct baton_error *error)
 {
     bool back = ev->u.operator.command == GROUP_CMD_FAILBACK;
     int node = ev->u.operator.node;
-    bool interrupts = operation_is_on(g, g->owner) && step_starts_resource(g) && node != g->owner &&
-                      g->now_ms - g->operation.began_ms >= GROUP_SILENT_MS;
-    enum baton_err err =
-        interrupts ? admit_state(g, true, error) : group_admit_move(g, true, error);
+    bool interrupts = operation_is_on_node(g, g->owner) && step_is_starting_resource(g) &&
+                      node != g->owner && g->now_ms - g->operation.began_ms >= GROUP_SILENT_MS;
+    enum baton_err err = interrupts ? admission_check_group_can_move(g, true, error)
+                                    : group_check_move_allowed(g, true, error);
 
     if (err == BATON_OK) {
         if (node == GROUP_NOBODY && g->owner == GROUP_NOBODY) {
-            node = admission_best_target(g, g->owner);
+            node = admission_find_best_target(g, g->owner);
         }
         err = g->ownership->decides(g, node, error);
     }
     if (g->shadow) {
         return baton_fail(
             error, BATON_REFUSED,
-            "this batond runs in shadow and takes no action: move %s with what moves it now",
+            "this batond runs in shadow mode and takes no action: move %s with your current "
+            "failover tool",
             g->name);
     }
     if (err != BATON_OK) {
@@ -142,10 +142,10 @@ static enum baton_err command_move(
             error, BATON_REFUSED, "nobody owns the group: `baton failover %s` starts it", g->name);
     }
     if (node == GROUP_NOBODY) {
-        node = admission_best_target(g, back ? GROUP_NOBODY : g->owner);
+        node = admission_find_best_target(g, back ? GROUP_NOBODY : g->owner);
     }
     if (node == GROUP_NOBODY) {
-        return nobody_fit(g, error);
+        return fail_with_no_healthy_node_error(g, error);
     }
     if (back && node == g->owner) {
         return baton_fail(
@@ -158,10 +158,10 @@ static enum baton_err command_move(
             "%s is not preferred over %s: `baton failover %s --to %s` moves it", g->node[node].name,
             g->node[g->owner].name, g->name, g->node[node].name);
     }
-    return move_to(g, fx, node, ev, why, error);
+    return begin_operator_move(g, fx, node, ev, why, error);
 }
 
-static enum baton_err command_pause(
+static enum baton_err execute_pause_command(
     struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
 {
     if (g->paused) {
@@ -169,20 +169,20 @@ static enum baton_err command_pause(
     }
     g->paused = true;
     g->pause_at_ms = group_is_busy(g) ? g->now_ms + GROUP_FINISH_MS : 0;
-    alert_drop(g);
+    alert_cancel_move_request(g);
     SET_TEXT(g->paused_why, why);
-    effects_record(g, fx, GROUP_REC_PAUSE, why);
-    effects_notice(fx, GROUP_NOTICE_PAUSED, GROUP_NOBODY, "%s", why);
+    effects_add_journal_record(g, fx, GROUP_REC_PAUSE, why);
+    effects_add_notice(fx, GROUP_NOTICE_PAUSED, GROUP_NOBODY, "%s", why);
     return BATON_OK;
 }
 
-static enum baton_err command_resume(
+static enum baton_err execute_resume_command(
     struct group *g, struct group_effects *fx, const char *why, struct baton_error *error)
 {
     bool was_paused = g->paused;
 
-    if (!was_paused && g->blocked == GROUP_BLOCKED_NONE && group_moves(g) == 0) {
-        return baton_fail(error, BATON_REFUSED, "the group is neither paused nor on hold");
+    if (!was_paused && g->blocked == GROUP_BLOCKED_NONE && group_count_recent_failovers(g) == 0) {
+        return baton_fail(error, BATON_REFUSED, "the group is neither paused nor blocked");
     }
     if (!was_paused && g->blocked == GROUP_BLOCKED_ASK) {
         return baton_fail(error, BATON_REFUSED, "%s", g->blocked_why);
@@ -196,10 +196,10 @@ static enum baton_err command_resume(
     if (was_paused) {
         g->paused = false;
         g->paused_why[0] = '\0';
-        effects_record(g, fx, GROUP_REC_RESUME, why);
-        effects_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", why);
+        effects_add_journal_record(g, fx, GROUP_REC_RESUME, why);
+        effects_add_notice(fx, GROUP_NOTICE_RESUMED, GROUP_NOBODY, "%s", why);
     }
-    g->rest_until_ms = g->fence_ms = g->now_ms;
+    g->failback_after_ms = g->fence_ms = g->now_ms;
     g->fence_fails = 0;
 
     for (int i = 0; i < g->n_nodes; i++) {
@@ -207,13 +207,15 @@ static enum baton_err command_resume(
     }
     if (g->n_moves > 0) {
         g->n_moves = 0;
-        effects_note(g, fx, GROUP_NOBODY, GROUP_NOTE_MOVES, "earlier moves no longer count");
+        effects_add_journal_note(
+            g, fx, GROUP_NOBODY, GROUP_NOTE_MOVES,
+            "the failover count is reset: earlier failovers no longer delay the next one");
     }
-    blocked_end(g, fx, why);
+    blocked_unblock_group(g, fx, why);
     return BATON_OK;
 }
 
-static enum baton_err command_confirm_stopped(
+static enum baton_err execute_confirm_stopped(
     struct group *g, struct group_effects *fx, int node, const char *why, struct baton_error *error)
 {
     struct group_node *n;
@@ -225,39 +227,39 @@ static enum baton_err command_confirm_stopped(
     if (!g->node[node].managed) {
         return baton_fail(
             error, BATON_REFUSED,
-            "with a lease store nobody has to be confirmed stopped: a server stops the service "
-            "before "
-            "it can lose the baton");
+            "confirm-stopped is not needed in peer mode: a server stops the service before its "
+            "etcd lease can expire");
     }
     if (n->running == GROUP_YES || (n->running == GROUP_NO && n->listener[0] != '\0')) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is seen serving: it is not out (%s)", n->name, n->status_why);
+            error, BATON_REFUSED, "%s can't be confirmed stopped: it still runs the service (%s)",
+            n->name, n->status_why);
     }
-    if (n->running == GROUP_UNSURE && facts_seen(g, node)) {
+    if (n->running == GROUP_UNSURE && facts_is_reachable(g, node)) {
         return baton_fail(
             error, BATON_REFUSED,
             "the service still answers on %s: stop it there or switch the server off, and try "
             "again",
             n->name);
     }
-    if (operation_is_on(g, node)) {
+    if (operation_is_on_node(g, node)) {
         operation_interrupt(g, fx, why);
     }
     if (g->intent.target == node) {
-        intent_end(g, fx, false, why);
+        intent_end_move(g, fx, false, why);
     }
-    belief_update(g, fx, node, EVIDENCE_FENCED);
+    belief_update_stopped_or_running(g, fx, node, EVIDENCE_FENCED);
     n->has_token = n->stranger = false;
-    effects_note(g, fx, node, GROUP_NOTE_CONFIRMED, why);
-    effects_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
+    effects_add_journal_note(g, fx, node, GROUP_NOTE_CONFIRMED, why);
+    effects_add_notice(fx, GROUP_NOTICE_NOTED, node, "%s", why);
     if (g->owner == node) {
         g->ownership->release(g, fx, why);
     }
     return BATON_OK;
 }
 
-/* The owner's begins when another server serves; if none does, not at all. */
-static enum baton_err command_maintenance(
+/* Begins or ends maintenance. On the owner it begins only once another server has taken over. */
+static enum baton_err execute_maintenance_command(
     struct group *g, struct group_effects *fx, const struct group_event *ev, const char *why,
     struct baton_error *error)
 {
@@ -270,25 +272,25 @@ static enum baton_err command_maintenance(
     }
     if (!g->node[node].managed) {
         return baton_fail(
-            error, BATON_REFUSED, "%s is managed by its own Baton: run the command there",
+            error, BATON_REFUSED, "%s is managed by its own batond: run the command there",
             g->node[node].name);
     }
     if (ev->u.operator.command == GROUP_CMD_MAINTAINED) {
         return maintenance_end(g, fx, node, why, error);
     }
-    err = maintenance_admit(g, node, ev->u.operator.until_wall_ms, error);
+    err = maintenance_check_request(g, node, ev->u.operator.until_wall_ms, error);
     if (err == BATON_OK && node == g->owner && g->node[node].maintenance[0] == '\0') {
         move.u.operator.command = GROUP_CMD_FAILOVER;
         move.u.operator.node = GROUP_NOBODY;
-        err = command_move(g, fx, &move, why, error);
+        err = execute_move_command(g, fx, &move, why, error);
     }
     if (err == BATON_OK) {
-        maintenance_ask(g, fx, node, ev->u.operator.until_wall_ms, why);
+        maintenance_request(g, fx, node, ev->u.operator.until_wall_ms, why);
     }
     return err;
 }
 
-enum baton_err commands_operator(
+enum baton_err commands_handle_operator_command(
     struct group *g, struct group_effects *fx, const struct group_event *ev,
     struct baton_error *error)
 {
@@ -314,22 +316,22 @@ enum baton_err commands_operator(
     case GROUP_CMD_FAILOVER:
     case GROUP_CMD_FAILBACK:
     case GROUP_CMD_FENCE_DRILL:
-        return command_move(g, fx, ev, why, error);
+        return execute_move_command(g, fx, ev, why, error);
     case GROUP_CMD_PAUSE:
-        return command_pause(g, fx, why, error);
+        return execute_pause_command(g, fx, why, error);
     case GROUP_CMD_RESUME:
-        return command_resume(g, fx, why, error);
+        return execute_resume_command(g, fx, why, error);
     case GROUP_CMD_CONFIRM_STOPPED:
-        return command_confirm_stopped(g, fx, ev->u.operator.node, why, error);
+        return execute_confirm_stopped(g, fx, ev->u.operator.node, why, error);
     case GROUP_CMD_MAINTENANCE:
     case GROUP_CMD_MAINTAINED:
-        return command_maintenance(g, fx, ev, why, error);
+        return execute_maintenance_command(g, fx, ev, why, error);
     case GROUP_CMD_RELOAD:
-        effects_note(g, fx, GROUP_NOBODY, "reload", why);
-        effects_notice(fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "%s", why);
+        effects_add_journal_note(g, fx, GROUP_NOBODY, "reload", why);
+        effects_add_notice(fx, GROUP_NOTICE_NOTED, GROUP_NOBODY, "%s", why);
         return BATON_OK;
     case GROUP_CMD_DRILL:
-        break; /* the controller's */
+        break; /* The controller runs drills itself. */
     }
     return baton_fail(error, BATON_INVALID, "no such command");
 }

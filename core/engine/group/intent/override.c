@@ -1,12 +1,12 @@
-/* What an operator chose by force, knowing that it is not healthy, stays where it was put, or the
- * policy would undo it in the same moment: as long as it serves, until it is healthy, and while
- * nothing fails there but what had failed already. A restart remembers it by two notes. */
+/* Keeps the service on an unhealthy node after an operator has forced a move to it; otherwise the
+ * policy would undo the move at once. The override holds while the node serves and no further probe
+ * fails, and ends when the node is healthy. Two journal notes preserve it across a restart. */
 #include "engine/group/internal.h"
 #include "engine/group/memory.h"
 
 #include <string.h>
 
-static uint32_t failed_probes(const struct group *g, int node)
+static uint32_t get_failed_probe_mask(const struct group *g, int node)
 {
     uint32_t failed = 0;
 
@@ -18,44 +18,42 @@ static uint32_t failed_probes(const struct group *g, int node)
     return failed;
 }
 
-/* An operator moves it there. */
-void override_take(struct group *g, struct group_effects *fx, int node)
+void override_pin_forced_node(struct group *g, struct group_effects *fx, int node)
 {
     if (g->node[node].healthy == GROUP_YES) {
         return;
     }
     g->forced = node;
-    g->forced_failed = failed_probes(g, node);
-    g->forced_unasked = 0;
-    effects_note(
+    g->forced_failed = get_failed_probe_mask(g, node);
+    g->forced_unprobed = 0;
+    effects_add_journal_note(
         g, fx, node, GROUP_NOTE_FORCED,
-        "the service stays there, though the server is not healthy");
+        "the service is kept on this unhealthy server, because an operator forced the move");
 }
 
-/* As it was before a restart. What fails from its first answer on had failed there already. */
-void override_recall(struct group *g, const struct group_memory *memory)
+/* Restores a forced move after a restart, tolerating the probes whose first result fails. */
+void override_restore_forced_node(struct group *g, const struct group_memory *memory)
 {
     if (memory->forced && memory->forced_node == memory->owner) {
         g->forced = memory->owner;
-        g->forced_unasked = UINT32_MAX;
+        g->forced_unprobed = UINT32_MAX;
     }
 }
 
-static void learn(struct group *g)
+static void tolerate_initially_failing_probes(struct group *g)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
         uint32_t probe = UINT32_C(1) << i;
 
-        if ((g->forced_unasked & probe) != 0 &&
+        if ((g->forced_unprobed & probe) != 0 &&
             g->node[g->forced].health[i].status != GROUP_UNKNOWN) {
-            g->forced_unasked &= ~probe;
-            g->forced_failed |= failed_probes(g, g->forced) & probe;
+            g->forced_unprobed &= ~probe;
+            g->forced_failed |= get_failed_probe_mask(g, g->forced) & probe;
         }
     }
 }
 
-/* By other rules: what had failed there is known by its name. */
-void override_keep(struct group *g, const struct group_rules *rules)
+void override_remap_tolerated_probes(struct group *g, const struct group_rules *rules)
 {
     uint32_t failed = 0;
 
@@ -69,28 +67,29 @@ void override_keep(struct group *g, const struct group_rules *rules)
     g->forced_failed = failed;
 }
 
-bool override_stays(const struct group *g)
+bool override_is_node_forced(const struct group *g)
 {
-    return g->owner != GROUP_NOBODY && g->forced == g->owner && node_is_up(g, g->owner) &&
-           (failed_probes(g, g->owner) & ~g->forced_failed) == 0;
+    return g->owner != GROUP_NOBODY && g->forced == g->owner &&
+           node_runs_all_resources(g, g->owner) &&
+           (get_failed_probe_mask(g, g->owner) & ~g->forced_failed) == 0;
 }
 
-/* It is over when it is healthy, or when another one owns the group. */
-void override_review(struct group *g, struct group_effects *fx)
+void override_unpin_node_if_obsolete(struct group *g, struct group_effects *fx)
 {
     int node = g->forced;
 
     if (node == GROUP_NOBODY) {
         return;
     }
-    learn(g);
+    tolerate_initially_failing_probes(g);
     if (g->intent.kind == GROUP_MOVE_NONE && g->phase == GROUP_RUNNING &&
         (g->owner != node || g->node[node].healthy == GROUP_YES)) {
         g->forced = GROUP_NOBODY;
-        effects_note(
+        effects_add_journal_note(
             g, fx, node, GROUP_NOTE_FREE,
             g->owner == node
-                ? "it is healthy, so the service is no longer forced to stay there"
-                : "it does not own the group, so the service is no longer forced to stay there");
+                ? "the node is healthy, so the service is no longer forced to stay there"
+                : "the node does not own the group, so the service is no longer forced to stay "
+                  "there");
     }
 }

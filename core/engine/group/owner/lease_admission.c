@@ -1,39 +1,40 @@
-/* Among peers: whose Baton decides, and what stands against a move that is this one's to make. */
+/* Peer mode: checks which daemon decides on a move, and whether the local daemon can make it. */
 #include "engine/group/owner/lease.h"
 
-/* Where another node's Baton decides. BATON_OK where it is this one's business. */
-enum baton_err peer_decides(const struct group *g, int node, struct baton_error *error)
+enum baton_err peer_check_this_node_may_decide(
+    const struct group *g, int node, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
 
     if (!p->has_snapshot) {
         return baton_fail(
-            error, BATON_REFUSED,
-            "the lease store has not answered yet: the active node is not known");
+            error, BATON_REFUSED, "etcd has not answered yet: the active node is not known");
     }
-    if (p->owner == GROUP_STRANGER) {
+    if (p->owner == GROUP_UNKNOWN_OWNER) {
         return baton_fail(
             error, BATON_REFUSED,
-            "the baton is held by a node that is not in this configuration: its own Baton decides");
+            "the group is owned by a node that is not in this configuration: its own batond "
+            "decides");
     }
     if (p->owner >= 0 && p->owner != p->self) {
         return baton_fail(
-            error, BATON_REFUSED, "%s owns the group: its own Baton decides",
+            error, BATON_REFUSED, "%s owns the group: its own batond decides",
             g->node[p->owner].name);
     }
     if (p->owner == p->self && g->owner != p->self) {
         return baton_fail(
             error, BATON_REFUSED,
-            "the store names %s as active node, but that node has not taken up the baton yet",
+            "etcd names %s as active node, but that node has not taken over yet",
             g->node[p->self].name);
     }
     if (p->owner == GROUP_NOBODY && p->difference[0] != '\0') {
         return baton_fail(
-            error, BATON_REFUSED, "%s takes no baton: %s", g->node[p->self].name, p->difference);
+            error, BATON_REFUSED, "%s can't become the active node: %s", g->node[p->self].name,
+            p->difference);
     }
     if (p->owner == GROUP_NOBODY && g->owner == GROUP_NOBODY && node != p->self && node >= 0) {
         return baton_fail(
-            error, BATON_REFUSED, "nobody owns the group: %s can only be started by its own Baton",
+            error, BATON_REFUSED, "nobody owns the group: %s can only be started by its own batond",
             group_node_name(g, node));
     }
     return BATON_OK;
@@ -44,14 +45,14 @@ enum group_answer group_can_take_over(const struct group *group, struct baton_er
     const struct group_peers *p = group->peers;
     const struct group_node *n = &group->node[p->self];
 
-    if (blocked_is_fault(group->blocked)) {
-        baton_fail(error, BATON_REFUSED, "it is on hold: %s", group->blocked_why);
+    if (blocked_is_caused_by_daemon_fault(group->blocked)) {
+        baton_fail(error, BATON_REFUSED, "its batond is blocked: %s", group->blocked_why);
     } else if (p->difference[0] != '\0') {
         baton_fail(error, BATON_REFUSED, "%s", p->difference);
     } else if (n->maintenance[0] != '\0') {
         baton_fail(error, BATON_REFUSED, "%s", n->maintenance);
     } else {
-        return group->phase == GROUP_RUNNING && operation_gives_way(group) &&
+        return group->phase == GROUP_RUNNING && operation_is_preemptible(group) &&
                        group->now_ms < p->lease_ms && group->recorded_seq >= group->seq
                    ? GROUP_YES
                    : GROUP_UNSURE;
@@ -59,37 +60,37 @@ enum group_answer group_can_take_over(const struct group *group, struct baton_er
     return GROUP_NO;
 }
 
-static enum baton_err may_pass(const struct group *g, int node, struct baton_error *error)
+static enum baton_err check_can_pass_ownership(
+    const struct group *g, int node, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
     const char *name = g->node[node].name;
     enum group_blocked blocked = (enum group_blocked)p->blocked[node];
 
     if (!p->mine || g->now_ms >= p->lease_ms) {
-        return baton_fail(
-            error, BATON_REFUSED, "the lease store is out of reach: nothing can be passed on");
+        return baton_fail(error, BATON_REFUSED, "etcd is unreachable, so the group can't be moved");
     }
     if (p->refusal[0] != '\0') {
         return baton_fail(
-            error, BATON_REFUSED,
-            "nothing can be passed on, because nothing can be written to the lease store: %s",
+            error, BATON_REFUSED, "the group can't be moved, because etcd rejects writes: %s",
             p->refusal);
     }
     if (!g->node[node].alive) {
         return baton_fail(
-            error, BATON_REFUSED, "the Baton of %s is silent: nobody would start it there", name);
+            error, BATON_REFUSED,
+            "batond on %s is not responding, so it could not start the service", name);
     }
-    if (blocked_is_fault(blocked)) {
+    if (blocked_is_caused_by_daemon_fault(blocked)) {
         return baton_fail(
-            error, BATON_REFUSED, "the Baton of %s is on hold (%s)", name,
-            group_blocked_name(blocked));
+            error, BATON_REFUSED, "batond on %s is blocked (%s)", name,
+            group_blocked_reason_name(blocked));
     }
     return BATON_OK;
 }
 
-/* The baton is free. Whoever serves already is to take it up, or is stopped, before another one
- * starts; at a cold start he needs a moment to say so. */
-static enum baton_err may_take(const struct group *g, struct baton_error *error)
+/* Checks whether this node may acquire an unowned group. A node that already serves must become the
+ * owner or stop first. At a cold start, the peers need a moment to report that they serve. */
+static enum baton_err check_can_acquire_ownership(const struct group *g, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
 
@@ -97,80 +98,82 @@ static enum baton_err may_take(const struct group *g, struct baton_error *error)
         if (i != p->self && g->node[i].belief == GROUP_MAY_RUN) {
             return baton_fail(
                 error, BATON_REFUSED,
-                "%s serves, and nobody owns the group: its own Baton takes it up or stops it",
+                "%s serves, and nobody owns the group: its own batond will acquire the group or "
+                "stop the service",
                 g->node[i].name);
         }
-        /* It may have found that it serves and lost the store then; it goes on while its lease
-         * stands. Its first look ends, or its lease does. */
+        /* The peer may be serving while cut off from etcd, which is allowed while its lease lasts.
+         * Wait until it reports its first status, or its lease expires. */
         if (i != p->self && g->node[i].alive && !g->was_owned &&
             g->node[i].running == GROUP_UNSURE && g->node[i].status_why[0] == '\0') {
             return baton_fail(
                 error, BATON_REFUSED, "%s has not reported yet whether it serves", g->node[i].name);
         }
     }
-    if (!g->was_owned && g->now_ms < peer_cold_ms(g)) {
+    if (!g->was_owned && g->now_ms < peer_cold_start_end_ms(g)) {
         return baton_fail(
             error, BATON_REFUSED,
             "Baton is still starting: another node may serve already, and would report that within "
             "%lld s",
-            seconds_until(g, peer_cold_ms(g)));
+            seconds_until(g, peer_cold_start_end_ms(g)));
     }
     return BATON_OK;
 }
 
-/* Can this node's Baton do it now, apart from whether it should? */
-static enum baton_err peer_can_move(const struct group *g, int node, struct baton_error *error)
+static enum baton_err check_can_acquire_or_pass_group(
+    const struct group *g, int node, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
 
     if (node != p->self) {
-        return may_pass(g, node, error);
+        return check_can_pass_ownership(g, node, error);
     }
     if (g->now_ms >= p->lease_ms) {
         return baton_fail(
-            error, BATON_REFUSED, "the lease of %s in the store is not proven: it takes nothing",
+            error, BATON_REFUSED,
+            "%s can't become the active node: its etcd lease has not been renewed",
             g->node[node].name);
     }
-    if (p->owner == GROUP_NOBODY && may_take(g, error) != BATON_OK) {
+    if (p->owner == GROUP_NOBODY && check_can_acquire_ownership(g, error) != BATON_OK) {
         return BATON_REFUSED;
     }
-    if (peer_free_ms(g) > g->now_ms) {
+    if (peer_given_consent_end_ms(g) > g->now_ms) {
         return baton_fail(
             error, BATON_REFUSED,
             "%s waits %lld s more, because another node may still own the group",
-            g->node[node].name, seconds_until(g, peer_free_ms(g)));
+            g->node[node].name, seconds_until(g, peer_given_consent_end_ms(g)));
     }
     if (g->now_ms < p->retry_ms) {
         return baton_fail(
-            error, BATON_REFUSED, "it failed, and is tried again in %lld s: %s",
+            error, BATON_REFUSED, "the last request to etcd failed, and is retried in %lld s: %s",
             seconds_until(g, p->retry_ms), p->refused_why);
     }
     return BATON_OK;
 }
 
-/* An operator need not wait for the turn of the node. */
-enum baton_err peer_admit(
+/* An operator's command overrides the back-offs, and the head start of preferred nodes. */
+enum baton_err peer_check_move_target(
     const struct group *g, int node, bool by_operator, struct baton_error *error)
 {
     const struct group_peers *p = g->peers;
-    enum baton_err err = peer_can_move(g, node, error);
+    enum baton_err err = check_can_acquire_or_pass_group(g, node, error);
 
     if (err != BATON_OK || by_operator) {
         return err;
     }
-    if (node != p->self && p->rests[node]) {
+    if (node != p->self && p->unavailable[node]) {
         err = baton_fail(
             error, BATON_REFUSED,
-            "%s is not tried now: a start there failed a moment ago, or it is in maintenance",
+            "%s is skipped as a target: a start failed there recently, or it is in maintenance",
             g->node[node].name);
     } else if (g->now_ms < p->declined_until_ms[node]) {
         err = baton_fail(
             error, BATON_REFUSED, "%s did not agree to the last move; next try in %lld s",
             g->node[node].name, seconds_until(g, p->declined_until_ms[node]));
-    } else if (node == p->self && peer_turn_ms(g) > g->now_ms) {
+    } else if (node == p->self && peer_earliest_takeover_ms(g) > g->now_ms) {
         err = baton_fail(
-            error, BATON_REFUSED, "better nodes go first: it is the turn of %s in %lld ms",
-            g->node[node].name, (long long)(peer_turn_ms(g) - g->now_ms));
+            error, BATON_REFUSED, "preferred nodes go first: %s must wait %lld ms to take over",
+            g->node[node].name, (long long)(peer_earliest_takeover_ms(g) - g->now_ms));
     }
     return err;
 }

@@ -1,9 +1,8 @@
-/* Among peers: what the store, our lease and the other nodes' Batons say. It is kept here and
- * acted on in lease.c, so that its order does not matter.
+/* Peer mode: handles events from the store, the lease keeper and the peers. This file only saves
+ * their data; lease.c acts on it, so that the order of the events does not matter.
  *
- * This node may serve until `stop_at_ms`: as long as the baton is bound to our lease and the
- * lease stands, or the others consent. A baton that we wanted to give away, and do not
- * know whether the store has done it, gives no right. */
+ * This node may serve until `stop_at_ms`: while ownership is attached to its valid lease, or while
+ * the peers consent. Ownership that it may already have given away does not count. */
 
 #include "engine/group/owner/lease.h"
 
@@ -15,12 +14,12 @@ bool peer_may_serve(const struct group *g)
     return g->now_ms < g->peers->stop_at_ms;
 }
 
-bool group_serves_by_consent(const struct group *group)
+bool group_is_serving_without_etcd(const struct group *group)
 {
     return group->peers->by_consent && peer_may_serve(group);
 }
 
-void peer_weigh(struct group_peers *p)
+void peer_update_stop_deadline(struct group_peers *p)
 {
     int64_t by_lease_ms = p->mine && p->epoch > p->given_epoch ? p->lease_ms : 0;
 
@@ -28,10 +27,9 @@ void peer_weigh(struct group_peers *p)
     p->stop_at_ms = p->by_consent ? p->consent_ms : by_lease_ms;
 }
 
-/* ---- The store ---- */
-
-/* An epoch alone does not say it: after an old copy of the store the same one is granted again. */
-static bool is_known_grant(const struct group *g, const struct group_event *ev)
+/* Returns true if the etcd snapshot has the last trusted ownership grant. Comparing epochs is not
+ * enough, because an etcd restored from a backup grants the same epoch again. */
+static bool is_known_ownership_grant(const struct group *g, const struct group_event *ev)
 {
     const struct group_peers *p = g->peers;
 
@@ -39,25 +37,26 @@ static bool is_known_grant(const struct group *g, const struct group_event *ev)
            ev->u.store.granted_at == p->known_at && ev->u.store.owner == p->known_owner;
 }
 
-static void take_store(struct group *g, struct group_effects *fx, const struct group_event *ev)
+static void apply_etcd_snapshot(
+    struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     struct group_peers *p = g->peers;
     int64_t epoch = ev->u.store.epoch;
     bool mine = ev->u.store.mine && ev->u.store.owner == p->self;
 
     if (epoch < g->epoch) {
-        blocked_begin(
+        blocked_block_group(
             g, fx, GROUP_BLOCKED_EPOCH, GROUP_NOBODY,
-            "the store is at epoch %lld, and was at %lld before: it is an old copy, or another "
-            "one. If it is the right one, run: baton resume %s",
+            "etcd is at epoch %lld, but was at %lld before: it was restored from an old copy, or "
+            "is another cluster. If it is the right one, run: baton resume %s",
             (long long)epoch, (long long)g->epoch, g->name);
     } else if (mine && epoch <= p->gone_epoch) {
-        return; /* from before we gave it up, or our lease went */
-    } else if (g->blocked == GROUP_BLOCKED_EPOCH && is_known_grant(g, ev)) {
-        blocked_end(g, fx, "the store has the last known grant again");
+        return; /* The etcd snapshot predates this node's release or loss of ownership. */
+    } else if (g->blocked == GROUP_BLOCKED_EPOCH && is_known_ownership_grant(g, ev)) {
+        blocked_unblock_group(g, fx, "etcd has the last known grant of ownership again");
     } else if (g->blocked == GROUP_BLOCKED_EPOCH && epoch > g->epoch) {
-        blocked_end(g, fx, "the store's epoch is higher than any known before");
-        p->free_since_ms = g->now_ms; /* the others' holds end, too: better nodes go first */
+        blocked_unblock_group(g, fx, "the epoch in etcd is now higher than any known before");
+        p->free_since_ms = g->now_ms; /* Restart the takeover delay: preferred nodes go first. */
         memset(p->blocked, 0, sizeof p->blocked);
     }
     if (g->blocked != GROUP_BLOCKED_EPOCH && ev->u.store.granted_at != 0) {
@@ -65,7 +64,7 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
         p->known_owner = ev->u.store.owner;
     }
     if (epoch > g->epoch && (!p->has_snapshot || ev->u.store.owner == GROUP_NOBODY)) {
-        g->home = GROUP_NOBODY; /* another node has had the baton, unseen */
+        g->home = GROUP_NOBODY; /* Another node has owned the group in the meantime. */
     }
     if (!p->has_snapshot || p->owner != ev->u.store.owner) {
         p->owner_since_ms = g->now_ms;
@@ -74,7 +73,7 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
         p->free_since_ms = g->now_ms;
     }
     if (!p->refused || p->owner != ev->u.store.owner || p->mine != mine || p->epoch != epoch) {
-        p->retry_ms = 0; /* what was refused may be taken now; what came of it is known */
+        p->retry_ms = 0; /* etcd shows how the last request ended, so a retry is allowed. */
     }
     p->owner = ev->u.store.owner;
     p->mine = mine;
@@ -86,21 +85,19 @@ static void take_store(struct group *g, struct group_effects *fx, const struct g
         g->was_owned || p->owner != GROUP_NOBODY || (p->has_snapshot && epoch > g->epoch);
     if (epoch > g->epoch) {
 
-        peer_note_grant(g, fx, epoch, p->owner, p->why);
+        peer_record_ownership_grant(g, fx, epoch, p->owner, p->why);
     }
     if (p->owner != GROUP_NOBODY && p->owner != p->self) {
         p->consent_ms = 0;
     }
     if (epoch == 0 && !p->has_snapshot && !p->has_journal) {
-        p->forgot_ms = 0; /* nobody ever held it: there was nobody to give consent to */
+        p->forgot_ms = 0; /* With no owner ever, this node can't have promised one to wait. */
     }
     p->has_snapshot = true;
 }
 
-/* ---- The lease ---- */
-
-/* Our lease is gone, and what was bound to it. A grant that is being asked for was, too. */
-static void lease_gone(struct group *g)
+/* Handles the loss of the local lease, which also voids ownership and any pending grant request. */
+static void handle_lease_loss(struct group *g)
 {
     struct group_peers *p = g->peers;
 
@@ -109,12 +106,13 @@ static void lease_gone(struct group *g)
         p->gone_epoch = p->epoch > p->gone_epoch ? p->epoch : p->gone_epoch;
         p->mine = false;
     }
-    if (peer_awaits(g, GROUP_STEP_GRANT) && g->operation.node == p->self) {
+    if (peer_is_step_running(g, GROUP_STEP_GRANT) && g->operation.node == p->self) {
         p->void_seq = g->operation.step.record_seq;
     }
 }
 
-static void take_proven(struct group *g, struct group_effects *fx, const struct group_event *ev)
+static void apply_lease_renewal(
+    struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     struct group_peers *p = g->peers;
     int64_t until_ms = ev->u.proven.stop_at_ms;
@@ -124,29 +122,28 @@ static void take_proven(struct group *g, struct group_effects *fx, const struct 
         p->consent_ms = until_ms > p->consent_ms ? until_ms : p->consent_ms;
     }
     if (!ev->u.proven.by_consent && until_ms == 0) {
-        lease_gone(g);
+        handle_lease_loss(g);
     } else if (!ev->u.proven.by_consent) {
         p->lease_ms = until_ms > p->lease_ms ? until_ms : p->lease_ms;
     }
     p->proof_known = true;
     SET_TEXT(p->difference, ev->u.proven.difference != NULL ? ev->u.proven.difference : "");
-    self_of(g)->barred = p->difference[0] != '\0' ? p->difference : NULL;
-    node_judge(g, p->self);
+    get_local_node(g)->barred = p->difference[0] != '\0' ? p->difference : NULL;
+    node_update_health(g, p->self);
     SET_TEXT(p->refusal, ev->u.proven.refusal != NULL ? ev->u.proven.refusal : "");
-    peer_weigh(p);
+    peer_update_stop_deadline(p);
     if (served && peer_may_serve(g) && before != p->by_consent) {
-        effects_notice(
+        effects_add_notice(
             fx, GROUP_NOTICE_LEASE, p->self, "%s%s%s",
             p->by_consent
-                ? "the store is out of reach, and all other nodes consent that this one serves"
-                : "the lease in the store is proven again",
+                ? "etcd is unreachable, and all other nodes consent that this node keeps serving"
+                : "the etcd lease is being renewed again",
             ev->u.proven.why != NULL ? ": " : "", ev->u.proven.why != NULL ? ev->u.proven.why : "");
     }
 }
 
-/* ---- The others ---- */
-
-static void mirror_probes(struct group *g, struct group_node *n, const struct group_member *member)
+static void copy_peer_probe_results(
+    struct group *g, struct group_node *n, const struct group_member *member)
 {
     for (int i = 0; i < g->rules.n_probes; i++) {
         struct group_health *h = &n->health[i];
@@ -165,7 +162,7 @@ static void mirror_probes(struct group *g, struct group_node *n, const struct gr
         if (h->status != from->status) {
             h->since_ms = g->now_ms;
         }
-        if (h->run != from->run || h->last != from->last) { /* else it is the same observation */
+        if (h->run != from->run || h->last != from->last) { /* A new probe result has arrived. */
             h->seen_ms = from->run > 0 ? g->now_ms : 0;
         }
         h->status = from->status;
@@ -178,12 +175,13 @@ static void mirror_probes(struct group *g, struct group_node *n, const struct gr
     }
 }
 
-static void take_member(struct group *g, struct group_effects *fx, const struct group_event *ev)
+static void apply_peer_report(
+    struct group *g, struct group_effects *fx, const struct group_event *ev)
 {
     static const struct group_member silent = {
-        .state_why = "its Baton is silent",
-        .health_why = "its Baton is silent",
-        .status_why = "its Baton is silent"};
+        .state_why = "the node's batond is not responding",
+        .health_why = "the node's batond is not responding",
+        .status_why = "the node's batond is not responding"};
     const struct group_member *m = ev->u.member.member;
     int node = ev->u.member.node;
     struct group_node *n = &g->node[node];
@@ -192,12 +190,12 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
     if (node == p->self) {
         return;
     }
-    mirror_probes(g, n, m);
+    copy_peer_probe_results(g, n, m);
     if (m != NULL) {
-        maintenance_mirror(g, fx, node, m);
+        maintenance_copy_from_peer(g, fx, node, m);
     }
     g->node[node].alive = m != NULL;
-    p->rests[node] = m != NULL && m->rests;
+    p->unavailable[node] = m != NULL && m->unavailable;
     p->blocked[node] = m != NULL ? m->blocked : GROUP_BLOCKED_NONE;
     m = m != NULL ? m : &silent;
     p->reported_wall_ms[node] = m->reported_wall_ms;
@@ -210,19 +208,18 @@ static void take_member(struct group *g, struct group_effects *fx, const struct 
         n->health_since_ms = g->now_ms;
     }
     if (n->belief == GROUP_MAY_RUN && !m->may_run) {
-        p->free_since_ms = g->now_ms; /* No node could take the lease before. */
+        /* The takeover delay starts now: no node could take over while the peer ran the service. */
+        p->free_since_ms = g->now_ms;
     }
-    belief_mirror(g, node, m);
+    belief_copy_peer_resource_states(g, node, m);
     SET_TEXT(n->state_why, m->state_why);
     SET_TEXT(n->health_why, m->health_why);
     SET_TEXT(n->verdict_why, m->health_why);
 }
 
-/* ---- Consent for the owner ---- */
-
-/* The owner is cut off from the store and asks us not to take the baton. What might still come
- * of a grant that we asked for must be older than his. */
-static enum baton_err give_consent(
+/* Handles the request of an owner that is cut off from etcd: this node promises not to take over
+ * for a while. Any unresolved ownership request of this node must predate the owner's epoch. */
+static enum baton_err grant_or_refuse_consent(
     struct group *g, const struct group_event *ev, struct baton_error *error)
 {
     struct group_peers *p = g->peers;
@@ -232,27 +229,28 @@ static enum baton_err give_consent(
     if (g->owner == p->self || p->mine) {
         return baton_fail(error, BATON_REFUSED, "%s owns the group itself", n->name);
     }
-    if (!group_is_clear(n)) {
+    if (!group_is_confirmed_stopped(n)) {
         return baton_fail(
             error, BATON_REFUSED, "%s %s", n->name,
-            n->running == GROUP_YES ? "serves" : "is not seen stopped");
+            n->running == GROUP_YES ? "serves" : "is not confirmed stopped");
     }
-    if (intent_involves(g, p->self)) {
-        return baton_fail(error, BATON_REFUSED, "%s is about to take the baton", n->name);
+    if (intent_move_involves_node(g, p->self)) {
+        return baton_fail(error, BATON_REFUSED, "%s is about to take over the group", n->name);
     }
     if (p->tried_epoch > epoch && p->tried_epoch > g->epoch) {
         return baton_fail(
-            error, BATON_REFUSED, "%s asked the store for the baton, and does not know the result",
-            n->name);
+            error, BATON_REFUSED,
+            "%s has requested ownership from etcd, and does not know the result", n->name);
     }
     if (g->epoch > epoch || (p->has_snapshot && p->owner != GROUP_NOBODY && p->epoch == epoch &&
                              p->owner != ev->u.consent.owner)) {
         return baton_fail(
-            error, BATON_REFUSED, "the baton was granted to %s with epoch %lld",
+            error, BATON_REFUSED, "ownership was granted to %s with epoch %lld",
             p->owner >= 0 ? group_node_name(g, p->owner) : "another node", (long long)g->epoch);
     }
     if (g->recorded_seq < g->seq) {
-        return baton_fail(error, BATON_REFUSED, "the journal of %s lags behind", n->name);
+        return baton_fail(
+            error, BATON_REFUSED, "%s has journal records that are not on disk yet", n->name);
     }
     if (ev->u.consent.until_ms > p->consent_given_ms) {
         p->consent_given_ms = ev->u.consent.until_ms;
@@ -261,46 +259,47 @@ static enum baton_err give_consent(
     return BATON_OK;
 }
 
-bool peer_gave_consent(const struct group *g)
+bool peer_has_given_consent(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    /* Who had our consent has passed it on himself. */
+    /* A promise not to take over is void once its recipient has passed ownership to this node. */
     if (p->mine && p->passed && p->epoch > p->consent_given_epoch && p->consent_given_epoch > 0) {
         return false;
     }
     return g->now_ms < p->consent_given_ms;
 }
 
-/* No free baton is taken before. */
-int64_t peer_free_ms(const struct group *g)
+/* Returns when this node's promises to the owner not to take over expire. */
+int64_t peer_given_consent_end_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
     return p->forgot_ms > p->consent_given_ms ? p->forgot_ms : p->consent_given_ms;
 }
 
-enum baton_err peer_take(
+enum baton_err peer_handle_event(
     struct group *g, const struct group_event *ev, struct group_effects *fx,
     struct baton_error *error)
 {
     switch (ev->kind) {
     case GROUP_EV_STORE:
-        take_store(g, fx, ev);
+        apply_etcd_snapshot(g, fx, ev);
         break;
     case GROUP_EV_PROVEN:
-        take_proven(g, fx, ev);
+        apply_lease_renewal(g, fx, ev);
         break;
     case GROUP_EV_MEMBER:
-        take_member(g, fx, ev);
+        apply_peer_report(g, fx, ev);
         break;
-    case GROUP_EV_PREPARE: /* Writing the note shows whether the journal works. */
-        effects_note(g, fx, g->peers->self, "prepare", "was asked to take over");
+    case GROUP_EV_PREPARE: /* The journal write tests this node's journal before a takeover. */
+        effects_add_journal_note(
+            g, fx, g->peers->self, "prepare", "the active node has asked this node to take over");
         break;
     default:
         assert(ev->kind == GROUP_EV_CONSENT);
-        return give_consent(g, ev, error);
+        return grant_or_refuse_consent(g, ev, error);
     }
-    peer_weigh(g->peers);
+    peer_update_stop_deadline(g->peers);
     return BATON_OK;
 }

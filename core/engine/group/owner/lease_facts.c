@@ -1,58 +1,60 @@
-/* Among peers: what the lease store says of who may serve, as the table of decisions wants it. Each
- * Baton acts on its own server only. Of the others it knows what their Batons publish, and that
- * whoever has no lease has stopped. */
+/* Peer mode: derives the input of the decision table from the store and the lease. Each daemon acts
+ * only on its own server. Of the other servers it knows what they publish, and that a server
+ * without a lease has stopped. */
 #include "engine/group/owner/lease.h"
 
-/* The store names this node, and nothing that we asked for may still take the baton away. */
-bool peer_is_named(const struct group *g)
+/* Returns true if etcd names this node as owner, and no pending request can change that. */
+bool peer_is_local_node_owner_in_etcd(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
     return p->mine && p->epoch > p->given_epoch && g->now_ms < p->lease_ms;
 }
 
-/* After a restart the first status is awaited: the service may be adopted. */
-static bool runs_here(const struct group *g)
+/* Returns true if resources may run on the local node. After a restart, this is false until the
+ * first status arrives, because the service may be adopted. */
+static bool might_service_be_running_locally(const struct group *g)
 {
-    return self_of(g)->belief == GROUP_MAY_RUN &&
-           (g->peers->lost || self_of(g)->running_seen_ms > 0);
+    return get_local_node(g)->belief == GROUP_MAY_RUN &&
+           (g->peers->lost || get_local_node(g)->running_seen_ms > 0);
 }
 
-/* It is being asked for, by one who serves already. That is for a moment only. */
-static bool is_being_taken_up(const struct group *g)
+/* Returns true for a short time while this node, which already serves, requests ownership. */
+static bool is_acquiring_ownership(const struct group *g)
 {
-    return operation_is(g, DECISION_ADOPT) &&
+    return operation_has_kind(g, DECISION_ADOPT) &&
            g->now_ms - g->operation.began_ms <= g->rules.status_deadline_ms;
 }
 
-/* The baton is free, and no other node takes it while this one's lease stands, by which they see
- * that it serves. With another configuration they may not see that. */
-static bool is_free(const struct group *g)
+/* Returns true if the group has no owner and this node may acquire it. Peers leave it alone while
+ * this node's lease shows that it serves, which they may not see if the configurations differ. */
+static bool is_ownership_available(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
     return p->has_snapshot && p->owner == GROUP_NOBODY && g->now_ms < p->lease_ms &&
-           peer_free_ms(g) <= g->now_ms && p->difference[0] == '\0';
+           peer_given_consent_end_ms(g) <= g->now_ms && p->difference[0] == '\0';
 }
 
-/* What serves here without the baton goes on while that is free. Who has had it may have lost it:
- * unless it is taken up at once, it stops. */
-bool peer_goes_on(const struct group *g)
+/* Returns true if the local service may keep running while the group has no owner. A former owner
+ * must stop, unless it can acquire ownership again at once. */
+bool peer_may_serve_without_owner(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    if (!is_free(g) || p->lost || self_of(g)->running != GROUP_YES ||
+    if (!is_ownership_available(g) || p->lost || get_local_node(g)->running != GROUP_YES ||
         g->blocked == GROUP_BLOCKED_FROZEN || g->blocked == GROUP_BLOCKED_EPOCH) {
         return false;
     }
     return p->had_epoch == 0 ||
-           (p->consent_ms == 0 && (is_being_taken_up(g) || (g->now_ms >= p->retry_ms &&
-                                                            g->blocked != GROUP_BLOCKED_JOURNAL)));
+           (p->consent_ms == 0 &&
+            (is_acquiring_ownership(g) ||
+             (g->now_ms >= p->retry_ms && g->blocked != GROUP_BLOCKED_JOURNAL)));
 }
 
-/* The way in: who held it when this Baton stopped, and who serves where there was none before,
- * goes on until the store has had its say. */
-static bool is_coming_in(const struct group *g)
+/* Returns true during the start-up grace period: a node that was the owner when batond stopped, or
+ * that serves before there was any owner, keeps serving until etcd has responded. */
+static bool is_in_startup_grace(const struct group *g)
 {
     const struct group_peers *p = g->peers;
     bool may_be_ours = !p->has_journal || p->held_before;
@@ -64,27 +66,28 @@ static bool is_coming_in(const struct group *g)
         return may_be_ours || !p->proof_known;
     }
     if (p->owner == GROUP_NOBODY) {
-        return may_be_ours && p->lease_ms == 0; /* and is taken up as soon as we have a lease */
+        return may_be_ours && p->lease_ms == 0; /* Ownership is acquired once there is a lease. */
     }
     return p->owner == p->self && !p->mine && p->epoch > p->gone_epoch;
 }
 
-/* It has to stop, whatever else is under way, recorded or in an operator's hand. */
-bool peer_has_no_right(const struct group *g)
+/* Returns true if the local service runs without a lease, and so must stop with top priority. */
+bool peer_is_running_without_lease(const struct group *g)
 {
-    return g->owner != g->peers->self && !peer_is_named(g) && !peer_may_serve(g) && runs_here(g) &&
-           !peer_goes_on(g) && !is_coming_in(g);
+    return g->owner != g->peers->self && !peer_is_local_node_owner_in_etcd(g) &&
+           !peer_may_serve(g) && might_service_be_running_locally(g) &&
+           !peer_may_serve_without_owner(g) && !is_in_startup_grace(g);
 }
 
-/* One failing probe is not enough, unless it is made for the owner alone: if IMAP or the disk's
- * probe fails on every server, SMTP must still get its clients. */
-static bool answers_nobody(const struct group *g)
+/* Returns true if all service probes fail, or an owner-only probe does. One failing probe is not
+ * enough: if the IMAP or disk probe fails on every server, SMTP clients must still be served. */
+static bool are_service_probes_failing(const struct group *g)
 {
     int asked = 0, failed = 0;
 
     for (int i = 0; i < g->rules.n_probes; i++) {
         const struct group_probe_rules *probe = &g->rules.probe[i];
-        bool fails = probe->own && self_of(g)->health[i].status == GROUP_FAIL;
+        bool fails = probe->own && get_local_node(g)->health[i].status == GROUP_FAIL;
 
         if (fails && probe->on == GROUP_ON_OWNER) {
             return true;
@@ -95,86 +98,84 @@ static bool answers_nobody(const struct group *g)
     return failed > 0 && failed == asked;
 }
 
-/* A look that times out does not take the clients from an owner that was seen to serve. */
-bool group_serves_here(const struct group *group, int64_t now_ms)
+/* A status check that times out does not divert clients from an owner that was seen serving. */
+bool group_is_serving_locally(const struct group *group, int64_t now_ms)
 {
-    const struct group_node *n = self_of(group);
+    const struct group_node *n = get_local_node(group);
 
     return group->owner == group->peers->self && now_ms < group->peers->stop_at_ms && n->met &&
-           n->whole && !answers_nobody(group) &&
-           !(operation_is(group, DECISION_STOP) && group->operation.step.node == group->owner);
+           n->whole && !are_service_probes_failing(group) &&
+           !(operation_has_kind(group, DECISION_STOP) &&
+             group->operation.step.node == group->owner);
 }
 
-/* ---- Whose turn it is ---- */
-
-static bool is_candidate(const struct group *g, int node)
+static bool is_takeover_candidate(const struct group *g, int node)
 {
     const struct group_peers *p = g->peers;
 
-    if (!g->node[node].alive || p->rests[node] ||
-        blocked_is_fault((enum group_blocked)p->blocked[node])) {
+    if (!g->node[node].alive || p->unavailable[node] ||
+        blocked_is_caused_by_daemon_fault((enum group_blocked)p->blocked[node])) {
         return false;
     }
     return g->node[node].healthy == GROUP_YES ||
            (g->node[node].healthy == GROUP_UNSURE &&
-            !g->was_owned); /* not judged yet, at a cold start */
+            !g->was_owned); /* At a cold start, health may not be evaluated yet. */
 }
-
-/* Would another node take the baton if it were free? */
 bool peer_has_successor(const struct group *g)
 {
     for (int i = 0; i < g->n_nodes; i++) {
-        if (i != g->peers->self && is_candidate(g, i)) {
+        if (i != g->peers->self && is_takeover_candidate(g, i)) {
             return true;
         }
     }
     return false;
 }
 
-/* At a cold start all come up at once, the best not always first. Who serves already and does not
- * hear the store by the end of the settling time is stopped then, which takes a moment. */
-int64_t peer_cold_ms(const struct group *g)
+/* Returns the end of the cold-start delay. The preferred node may boot last, and a serving node
+ * that can't reach etcd stops only after its own start-up wait, which takes a moment. */
+int64_t peer_cold_start_end_ms(const struct group *g)
 {
     return g->born_ms + g->rules.settle_ms + g->peers->candidate_ms;
 }
 
-/* When this node may take the free baton, as far as the others go: each better one has its time.
- * One that is not healthy goes last. */
-int64_t peer_turn_ms(const struct group *g)
+/* Returns when this node may acquire an unowned group. Each preferred candidate gets a head start,
+ * and an unhealthy node goes last. */
+int64_t peer_earliest_takeover_ms(const struct group *g)
 {
     const struct group_peers *p = g->peers;
-    int64_t at = p->free_since_ms > peer_free_ms(g) ? p->free_since_ms : peer_free_ms(g);
+    int64_t at = p->free_since_ms > peer_given_consent_end_ms(g) ? p->free_since_ms
+                                                                 : peer_given_consent_end_ms(g);
     bool healthy = g->node[p->self].healthy == GROUP_YES;
 
     if (!g->was_owned) {
-        int64_t ready_ms = peer_cold_ms(g);
+        int64_t ready_ms = peer_cold_start_end_ms(g);
 
         ready_ms = g->node[p->self].health_since_ms > ready_ms ? g->node[p->self].health_since_ms
                                                                : ready_ms;
         at = at > ready_ms ? at : ready_ms;
     }
     for (int i = 0; i < g->n_nodes; i++) {
-        at += i != p->self && (i < p->self || !healthy) && is_candidate(g, i) ? p->candidate_ms : 0;
+        at += i != p->self && (i < p->self || !healthy) && is_takeover_candidate(g, i)
+                  ? p->candidate_ms
+                  : 0;
     }
     return healthy ? at : at + GROUP_LEAVE_MS;
 }
 
-/* ---- The facts ---- */
-
-/* The baton is ours, and whether it serves here is seen in a moment; or we gave consent to another
- * node for a while. */
-bool peer_waits_to_begin(const struct group *g)
+/* Returns true if the new owner must delay its start: its first status check is still pending, or
+ * its promise to another node not to take over has not expired. */
+bool peer_must_delay_start(const struct group *g)
 {
     const struct group_peers *p = g->peers;
 
-    return peer_gave_consent(g) || (self_of(g)->running_seen_ms == 0 && !p->passed &&
-                                    g->now_ms - g->born_ms < g->rules.settle_ms);
+    return peer_has_given_consent(g) || (get_local_node(g)->running_seen_ms == 0 && !p->passed &&
+                                         g->now_ms - g->born_ms < g->rules.settle_ms);
 }
 
-/* A peer that owns the group is looked after by its own Baton. Another one that may run a resource
- * blocks a start, but not the one for which it has just passed the lease: its report comes later.
- */
-static void describe_other(
+/* Describes a peer to the decision table. A peer that owns the group is managed by its own batond.
+ * Any other peer that may run a resource blocks a start, unless it has just passed ownership to
+ * this node: its report of the stop arrives later. */
+static void fill_peer_decision_inputs(
     const struct group *g, const struct group_intent *intent, int node, struct situation *now)
 {
     const struct group_peers *p = g->peers;
@@ -182,7 +183,8 @@ static void describe_other(
     struct situation_server *s = &now->server[node];
     bool lacks = s->lacks;
 
-    *s = (struct situation_server){.clear = true, .lacks = true, .badly = n->healthy != GROUP_YES};
+    *s = (struct situation_server){
+        .clear = true, .lacks = true, .unhealthy = n->healthy != GROUP_YES};
     if (now->owner == node) {
         s->clear = false;
         s->seen = true;
@@ -194,17 +196,19 @@ static void describe_other(
         now->unsure = now->unsure || (!s->clear && now->target == p->self &&
                                       p->blocked[node] == GROUP_BLOCKED_NONE);
         s->lacks =
-            lacks ||
-            peer_admit(g, node, intent->by_operator && intent->target == node, NULL) != BATON_OK;
+            lacks || peer_check_move_target(
+                         g, node, intent->by_operator && intent->target == node, NULL) != BATON_OK;
     } else if (
-        now->owner == GROUP_NOBODY && !now->elsewhere && !(runs_here(g) && self_of(g)->whole)) {
-        /* Before the first grant, the service may run on a node that has no Baton yet. */
-        s->clear = (n->belief != GROUP_MAY_RUN || runs_here(g)) &&
+        now->owner == GROUP_NOBODY && !now->elsewhere &&
+        !(might_service_be_running_locally(g) && get_local_node(g)->whole)) {
+        /* Before the group's first owner, the service may run on a node that has no batond yet. */
+        s->clear = (n->belief != GROUP_MAY_RUN || might_service_be_running_locally(g)) &&
                    (n->met || g->epoch > 0 || intent->by_operator);
     }
 }
 
-void peer_describe(const struct group *g, const struct group_intent *intent, struct situation *now)
+void peer_add_lease_decision_inputs(
+    const struct group *g, const struct group_intent *intent, struct situation *now)
 {
     const struct group_peers *p = g->peers;
     struct situation_server *self = &now->server[p->self];
@@ -213,32 +217,35 @@ void peer_describe(const struct group *g, const struct group_intent *intent, str
                    (p->mine || p->owner == GROUP_NOBODY) && g->blocked != GROUP_BLOCKED_JOURNAL;
 
     now->may_fence = false;
-    now->elsewhere =
-        now->owner == GROUP_NOBODY && !(is_free(g) && (!runs_here(g) || peer_goes_on(g)));
+    now->elsewhere = now->owner == GROUP_NOBODY &&
+                     !(is_ownership_available(g) &&
+                       (!might_service_be_running_locally(g) || peer_may_serve_without_owner(g)));
     for (int i = 0; i < g->n_nodes; i++) {
         if (i != p->self) {
-            describe_other(g, intent, i, now);
+            fill_peer_decision_inputs(g, intent, i, now);
         }
     }
-    self->seen = self->seen || self_of(g)->listener[0] == '\0';
+    self->seen = self->seen || get_local_node(g)->listener[0] == '\0';
     if (owns) {
         self->lease_free = may_ask && !wanted && !p->mine && !self->clear;
-        if (wanted && intent->target == p->self && p->passed) { /* The last owner has chosen. */
-            self->rests = self->lacks = false;
+        /* The previous owner handed over to this node, so no back-off or prerequisite delays it. */
+        if (wanted && intent->target == p->self && p->passed) {
+            self->backs_off = self->lacks = false;
         }
     } else {
-        self->clear = !runs_here(g);
+        self->clear = !might_service_be_running_locally(g);
         self->lacks = self->lacks || now->owner != GROUP_NOBODY || now->elsewhere ||
-                      peer_admit(g, p->self, wanted, NULL) != BATON_OK;
+                      peer_check_move_target(g, p->self, wanted, NULL) != BATON_OK;
         self->lease_unused = may_ask && p->mine && p->epoch <= p->given_epoch &&
-                             p->epoch == g->epoch && group_is_clear(self_of(g));
+                             p->epoch == g->epoch && group_is_confirmed_stopped(get_local_node(g));
     }
-    if (peer_has_no_right(g)) {
+    if (peer_is_running_without_lease(g)) {
         now->unsure = false;
         now->paused = g->paused && !p->lost && now->owner != GROUP_NOBODY;
         now->stuck = GROUP_NOBODY;
     } else if (!owns) {
         now->unsure =
-            now->unsure || peer_is_named(g) || (runs_here(g) && !(peer_goes_on(g) && may_ask));
+            now->unsure || peer_is_local_node_owner_in_etcd(g) ||
+            (might_service_be_running_locally(g) && !(peer_may_serve_without_owner(g) && may_ask));
     }
 }

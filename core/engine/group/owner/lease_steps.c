@@ -1,8 +1,8 @@
-/* Ownership by a lease: the steps that ask the store for a grant or a release. */
+/* Peer mode: handles the steps that acquire, pass or release the group's ownership in etcd. */
 #include "engine/group/owner/lease.h"
 
-/* Notes what may come of the request. False: it makes no sense any more. */
-static bool begin_request(struct group *g)
+/* Records that an ownership request sent to etcd may succeed. Returns false if obsolete. */
+static bool validate_and_note_ownership_request(struct group *g)
 {
     struct group_peers *p = g->peers;
     const struct group_operation *op = &g->operation;
@@ -11,34 +11,36 @@ static bool begin_request(struct group *g)
         return false;
     }
     if (op->step.kind == GROUP_STEP_GRANT && op->node == p->self) {
-        if (p->owner != GROUP_NOBODY || (peer_free_ms(g) > g->now_ms && g->owner != p->self)) {
+        if (p->owner != GROUP_NOBODY ||
+            (peer_given_consent_end_ms(g) > g->now_ms && g->owner != p->self)) {
             return false;
         }
         p->tried_epoch = op->epoch + 1;
-    } else if (!p->mine || !group_is_clear(self_of(g))) {
+    } else if (!p->mine || !group_is_confirmed_stopped(get_local_node(g))) {
         return false;
     } else {
         p->given_epoch = op->epoch;
     }
-    peer_weigh(p);
+    peer_update_stop_deadline(p);
     return true;
 }
 
-const char *peer_begin_step(struct group *g)
+const char *peer_check_lease_before_step(struct group *g)
 {
     const struct group_step_state *step = &g->operation.step;
 
-    if ((step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) && !begin_request(g)) {
-        return "not requested: the baton or the lease has changed";
+    if ((step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) &&
+        !validate_and_note_ownership_request(g)) {
+        return "step skipped: the owner or the etcd lease has changed";
     }
     if (step->kind == GROUP_STEP_START && !peer_may_serve(g)) {
-        return "not begun: the lease is not proven";
+        return "start skipped: the etcd lease could not be renewed";
     }
     return NULL;
 }
 
-/* The store has made the grant. A snapshot may have reported it already, and what came after. */
-static bool accept_grant(struct group *g, struct group_effects *fx)
+/* Applies a change of owner that etcd accepted. A snapshot may already show it, or a later one. */
+static bool accept_ownership_grant(struct group *g, struct group_effects *fx)
 {
     struct group_peers *p = g->peers;
     const struct group_operation *op = &g->operation;
@@ -52,27 +54,28 @@ static bool accept_grant(struct group *g, struct group_effects *fx)
     p->owner = op->node;
     p->epoch = op->epoch + 1;
     p->passed = !to_self;
-    p->how = group_grant_kind(g);
+    p->how = group_get_move_kind_for_new_owner(g);
     if (!in_snapshot) {
         p->mine = to_self;
-        peer_note_grant(g, fx, p->epoch, op->node, moves ? g->move.why : op->row->why)->move_id =
-            moves ? g->move.id : 0;
+        peer_record_ownership_grant(g, fx, p->epoch, op->node, moves ? g->move.why : op->row->why)
+            ->move_id = moves ? g->move.id : 0;
     }
     if (!to_self) {
         p->consent_ms = 0;
     }
-    peer_weigh(p);
-    if (to_self && (!peer_may_serve(g) || peer_gave_consent(g))) {
-        return false; /* The lease is used once it is proven. */
+    peer_update_stop_deadline(p);
+    if (to_self && (!peer_may_serve(g) || peer_has_given_consent(g))) {
+        return false; /* Start only with a renewed lease, and no open promise not to take over. */
     }
     if (moves) {
-        peer_set_owner(g, fx, op->node, "stopped, and the baton is passed on");
+        peer_set_owner(
+            g, fx, op->node, "the service is stopped, and ownership has passed to another node");
     }
     return true;
 }
 
-/* No peer counts the move of an operator as unplanned. */
-enum group_move_kind group_grant_kind(const struct group *group)
+/* An operator's failover is stored as a manual move, so that no peer counts it as unplanned. */
+enum group_move_kind group_get_move_kind_for_new_owner(const struct group *group)
 {
     const struct group_intent *intent = &group->intent;
 
@@ -81,15 +84,17 @@ enum group_move_kind group_grant_kind(const struct group *group)
                                                                         : intent->kind;
 }
 
-/* A pass without an answer may still arrive, so the lease is not used any more. */
-static bool grant_ended(struct group *g, struct group_effects *fx, enum group_outcome outcome)
+/* Handles etcd's reply to an ownership request. An unanswered request to pass ownership may still
+ * be applied, so this node gives up ownership. */
+static bool handle_ownership_grant_result(
+    struct group *g, struct group_effects *fx, enum group_outcome outcome)
 {
     struct group_peers *p = g->peers;
     const struct group_operation *op = &g->operation;
-    int64_t refused_ms = p->let_be ? GROUP_TAKE_UP_MS : GROUP_REFUSED_MS;
+    int64_t refused_ms = p->serves_unowned ? GROUP_ADOPT_RETRY_MS : GROUP_REFUSED_MS;
 
     if (outcome == GROUP_OK) {
-        return accept_grant(g, fx);
+        return accept_ownership_grant(g, fx);
     }
     p->refused = outcome == GROUP_FAIL && p->void_seq != op->step.record_seq;
     p->retry_ms = g->now_ms + (p->refused ? refused_ms : GROUP_UNANSWERED_MS);
@@ -97,12 +102,12 @@ static bool grant_ended(struct group *g, struct group_effects *fx, enum group_ou
         p->given_epoch = op->epoch - 1;
         p->declined_until_ms[op->node] = p->retry_ms;
     } else if (op->node != p->self && g->owner == p->self) {
-        peer_give_up(g, fx, "the baton may have been passed on");
+        peer_give_up_ownership(g, fx, "ownership may have passed to another node");
     }
     return false;
 }
 
-static bool release_ended(struct group *g, enum group_outcome outcome)
+static bool handle_ownership_release_result(struct group *g, enum group_outcome outcome)
 {
     struct group_peers *p = g->peers;
 
@@ -122,31 +127,31 @@ static bool release_ended(struct group *g, enum group_outcome outcome)
     return outcome == GROUP_OK;
 }
 
-/* Other nodes are preferred to one that did not agree to a move, for longer each time. */
-static void prepare_ended(struct group *g, int node, bool agreed)
+/* Updates the back-off of a peer that declined a move. The back-off doubles with each refusal. */
+static void update_declined_takeover_backoff(struct group *g, int node, bool agreed)
 {
     struct group_peers *p = g->peers;
 
     p->declines[node] = agreed ? 0 : p->declines[node] + 1;
     p->declined_until_ms[node] =
         agreed ? 0
-               : g->now_ms +
-                     blocked_backoff_ms(GROUP_REFUSED_MS, 2, p->declines[node], GROUP_AGAIN_MAX_MS);
+               : g->now_ms + compute_exponential_backoff_ms(
+                                 GROUP_REFUSED_MS, 2, p->declines[node], GROUP_AGAIN_MAX_MS);
 }
 
-bool peer_end_step(
+bool peer_apply_ownership_step_result(
     struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *detail)
 {
     const struct group_step_state *step = &g->operation.step;
     bool counts = true;
 
     if (step->kind == GROUP_STEP_PREPARE) {
-        prepare_ended(g, step->node, outcome == GROUP_OK);
+        update_declined_takeover_backoff(g, step->node, outcome == GROUP_OK);
     } else if (step->kind == GROUP_STEP_GRANT || step->kind == GROUP_STEP_RELEASE) {
-        counts = step->kind == GROUP_STEP_GRANT ? grant_ended(g, fx, outcome)
-                                                : release_ended(g, outcome);
+        counts = step->kind == GROUP_STEP_GRANT ? handle_ownership_grant_result(g, fx, outcome)
+                                                : handle_ownership_release_result(g, outcome);
         SET_TEXT(g->peers->refused_why, detail);
-        peer_weigh(g->peers);
+        peer_update_stop_deadline(g->peers);
     }
     return counts;
 }

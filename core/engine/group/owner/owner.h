@@ -1,8 +1,8 @@
-/* Ownership: which node may start the group's resources, and under which epoch.
+/* Ownership determines which node may start the group's resources, and in which epoch.
  *
- * There are two implementations. With one controller the journal decides (journal.c). With a Baton
- * on every node a lease in etcd does (lease.c). Only these two files write `owner` and `epoch`,
- * and nothing outside this folder asks which one a group has. */
+ * There are two implementations. With one controller the journal names the owner (journal.c). In
+ * peer mode a lease in etcd does (lease.c). Only these two files write `owner` and `epoch`, and
+ * code outside this directory does not depend on which implementation a group uses. */
 #ifndef BATON_ENGINE_GROUP_OWNER_OWNER_H
 #define BATON_ENGINE_GROUP_OWNER_OWNER_H
 
@@ -10,41 +10,41 @@
 #include "engine/group/group.h"
 
 struct ownership {
-    /* Reads an event of the lease store or of a peer. */
+    /* Handles an event from etcd or from a peer. */
     enum baton_err (*read_event)(
         struct group *g, const struct group_event *ev, struct group_effects *fx,
         struct baton_error *error);
-    /* Brings `owner` and `kill_after_ms` up to date. Safe to call twice. */
+    /* Updates the group's owner, and the time limit for a stop without a lease. Idempotent. */
     void (*follow)(struct group *g, struct group_effects *fx);
-    /* Is enough known after the start to make decisions? */
+    /* Returns true once enough is known after start-up to make decisions. */
     bool (*is_settled)(const struct group *g, struct group_effects *fx);
-    /* Adds what ownership knows to the input of the decision table. */
+    /* Adds the facts about ownership to the input of the decision table. */
     void (*describe)(
         const struct group *g, const struct group_intent *intent, struct situation *now);
     int64_t (*wake_ms)(const struct group *g);
 
-    /* Does this controller decide on a move to `node`, or to any node if that is GROUP_NOBODY? */
+    /* Checks whether this daemon decides on a move to `node` (GROUP_NOBODY: to any node). */
     enum baton_err (*decides)(const struct group *g, int node, struct baton_error *error);
-    /* Could `node` become the owner now? */
+    /* Checks whether `node` can become the owner now. */
     enum baton_err (*admit)(
         const struct group *g, int node, bool by_operator, struct baton_error *error);
 
-    /* Makes the grant of the current step. False: the step has to be run for that. */
+    /* Grants ownership immediately. Returns false if that needs an asynchronous request to etcd. */
     bool (*grant_at_once)(struct group *g, struct group_effects *fx);
-    /* The current step is about to run. Returns why it must not, or NULL. */
+    /* Called before the current step runs. Returns a reason to skip the step, or NULL. */
     const char *(*begin_step)(struct group *g);
-    /* The current step has ended. False: a success does not count any more. */
+    /* Called when the current step has ended. Returns false if a success is no longer valid. */
     bool (*end_step)(
         struct group *g, struct group_effects *fx, enum group_outcome outcome, const char *detail);
 
-    /* An operator has confirmed that the owner is stopped. */
+    /* Releases ownership after an operator has confirmed that the owner is stopped. */
     void (*release)(struct group *g, struct group_effects *fx, const char *why);
-    /* An operator is about to end a pause or a hold. */
+    /* Called before an operator's resume ends a pause or a block. May refuse the resume. */
     enum baton_err (*resume)(struct group *g, struct group_effects *fx, struct baton_error *error);
 };
 
-/* Chooses the implementation, and loads the owner and the epoch. */
+/* Chooses journal-based or lease-based ownership, and loads the owner and the epoch. */
 void owner_init(struct group *g, const struct group_setup *setup);
-void owner_fini(struct group *g);
+void owner_free(struct group *g);
 
 #endif

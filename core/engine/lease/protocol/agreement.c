@@ -1,14 +1,14 @@
-/* The configuration that all Batons of a group must share: its name, address, servers, the times of
- * its lease, and the names of its resources.
+/* Ensures that all peers of a group have the same configuration: group name, addresses, servers,
+ * lease times and resource names.
  *
- * Batons that differ in these don't know of each other. A renamed group has a baton of its own, and
- * failsafe does not ask a server that only one list has. So the store keeps the agreed
- * configuration, and a grant compares it in the same transaction. It is kept under each *claim* of
- * the group: its name, and each of its addresses or else its service on each server. A group that
- * changes one of them still finds its old configuration under the other.
+ * Peers that differ in these can't exclude each other: a renamed group has its own owner key, and
+ * failsafe mode does not contact a server that is missing from its list. So the store keeps the
+ * agreed configuration, and every grant compares it in the same transaction. It is stored under
+ * each *claim* of the group: its name, and each of its addresses or else its service on each
+ * server. A group that changes one claim still finds its old configuration under the others.
  *
- * A new configuration is agreed when every server of the old one has it, or was struck out by a
- * person. A server that is merely silent may serve under failsafe. */
+ * A new configuration becomes the agreed one when every server of the old one has it, or was
+ * removed by an operator. A server that is merely unreachable may be serving in failsafe mode. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/text_json.h"
@@ -18,48 +18,49 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define AGREED     ".agreed/" /* no name of a group begins with a dot */
-#define OFFERED    ".offered/"
-#define STRUCK_OUT "struck out"
+#define AGREED  ".agreed/" /* etcd key prefix; can't collide, as no group name begins with a dot */
+#define OFFERED ".offered/"
+#define REMOVED "removed"
 
-static const char *text_in(const json_t *object, const char *field)
+static const char *get_string_field(const json_t *object, const char *field)
 {
     const char *text = json_string_value(json_object_get(object, field));
 
     return text != NULL ? text : "";
 }
 
-static bool has_claim(const struct lease_claims *claims, const char *name)
+static bool has_config_key_name(const struct lease_claims *claims, const char *name)
 {
     return names_find(NAMES_OF(claims->claim, claims->count), name) >= 0;
 }
 
-/* `unless`: NULL, or claims that are not to be added. */
-static void add_claim(
+/* Adds a key name for the group's configuration, unless `claims` or `unless` (or NULL) has it. */
+static void add_config_key_name(
     struct lease_claims *claims, const struct lease_claims *unless, const char *name)
 {
-    if (!has_claim(claims, name) && (unless == NULL || !has_claim(unless, name))) {
+    if (!has_config_key_name(claims, name) &&
+        (unless == NULL || !has_config_key_name(unless, name))) {
         claims->claim =
             memory_resize(claims->claim, (size_t)(claims->count + 1) * sizeof claims->claim[0]);
         text_copy(claims->claim[claims->count++].name, LEASE_CLAIM_MAX, name);
     }
 }
 
-static void add_claims_of(
+static void derive_etcd_keys_from_config(
     struct lease_claims *claims, const struct lease_claims *unless, json_t *configuration)
 {
-    const char *ip = text_in(configuration, "address"),
-               *service = text_in(configuration, "service");
+    const char *ip = get_string_field(configuration, "address"),
+               *service = get_string_field(configuration, "service");
     const char *server;
     char claim[LEASE_CLAIM_MAX];
     json_t *address;
 
-    snprintf(claim, sizeof claim, "group/%s", text_in(configuration, "group"));
-    add_claim(claims, unless, claim);
+    snprintf(claim, sizeof claim, "group/%s", get_string_field(configuration, "group"));
+    add_config_key_name(claims, unless, claim);
     if (ip[0] != '\0') {
         for (; ip[0] != '\0'; ip += strcspn(ip, " "), ip += strspn(ip, " ")) {
             snprintf(claim, sizeof claim, "address/%.*s", (int)strcspn(ip, "/ "), ip);
-            add_claim(claims, unless, claim);
+            add_config_key_name(claims, unless, claim);
         }
     } else if (service[0] != '\0') {
         json_object_foreach(json_object_get(configuration, "servers"), server, address)
@@ -70,20 +71,20 @@ static void add_claims_of(
                     text_hash(TEXT_HASH, service),
                     json_is_string(address) ? json_string_value(address) : ""),
                 server);
-            add_claim(claims, unless, claim);
+            add_config_key_name(claims, unless, claim);
         }
     }
 }
 
-void agreement_forget(struct lease_site *ours)
+void agreement_free_local_config(struct lease_site *ours)
 {
-    kv_value_drop(ours->shared);
+    kv_value_unref(ours->shared);
     memory_free(ours->claims.claim);
     ours->claims = (struct lease_claims){0};
 }
 
-/* etcd compares this text byte by byte. */
-void agreement_describe(
+/* Serialises the shared configuration with sorted keys, because etcd compares it byte by byte. */
+void agreement_set_local_config(
     struct lease_site *ours, const struct site *site, const struct lease_times *times,
     const char *service)
 {
@@ -91,32 +92,31 @@ void agreement_describe(
     char *text, addresses[SITE_ADDRESSES_TEXT_MAX];
 
     for (int i = 0; i < site->n_nodes; i++) {
-        json_object_set_new(servers, site->node[i].name, text_json(site->node[i].address));
+        json_object_set_new(
+            servers, site->node[i].name, text_to_json_string(site->node[i].address));
     }
     shared = json_pack(
         "{s:s, s:s*, s:o, s:o, s:o}", "group", site->group, "address",
-        site->floating != NULL ? site_addresses_text(site, addresses) : NULL, "service",
-        text_json(service), "servers", servers, "lease",
+        site->floating != NULL ? site_format_floating_ips(site, addresses) : NULL, "service",
+        text_to_json_string(service), "servers", servers, "lease",
         json_sprintf(
             "ttl=%lldms stop=%lldms guardian=%lldms margin=%lldms", (long long)times->ttl_ms,
             (long long)times->stop_ms, (long long)times->guardian_ms, (long long)times->margin_ms));
     text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
-    agreement_forget(ours);
-    ours->shared = kv_text(text);
-    add_claims_of(&ours->claims, NULL, shared);
+    agreement_free_local_config(ours);
+    ours->shared = kv_value_from_text(text);
+    derive_etcd_keys_from_config(&ours->claims, NULL, shared);
     free(text);
     json_decref(shared);
 }
 
-/* ---- Transactions ---- */
-
-static struct kv_value *retained(struct kv_value *value)
+static struct kv_value *ref_kv_value(struct kv_value *value)
 {
     value->refs++;
     return value;
 }
 
-static void add_reads(const struct lease_site *site, struct kv_call *call)
+static void add_config_reads_to_transaction(const struct lease_site *site, struct kv_call *call)
 {
     kv_add(call, KV_GET_ALL, 0, NULL, OFFERED, site->keys);
     for (int i = 0; i < site->claims.count; i++) {
@@ -124,40 +124,41 @@ static void add_reads(const struct lease_site *site, struct kv_call *call)
     }
 }
 
-void agreement_offer(const struct lease_op *op, struct kv_call *call)
+void agreement_propose_local_config(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
 
-    kv_add(call, KV_PUT, op->lease, retained(site->shared), OFFERED, site->keys, site->self);
-    add_reads(site, call);
+    kv_add(call, KV_PUT, op->lease, ref_kv_value(site->shared), OFFERED, site->keys, site->self);
+    add_config_reads_to_transaction(site, call);
 }
 
-void agreement_verify(const struct lease_op *op, struct kv_call *call)
+void agreement_add_peer_config_reads(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
 
-    kv_add(call, KV_IF_TEXT, 0, retained(site->shared), OFFERED, site->keys, site->self);
-    add_reads(site, call);
+    kv_add(call, KV_IF_TEXT, 0, ref_kv_value(site->shared), OFFERED, site->keys, site->self);
+    add_config_reads_to_transaction(site, call);
 }
 
-/* The baton of a group's old name must be gone, unless its service is taken up where it runs. */
-static void drop_old_claims(const struct lease_op *op, struct kv_call *call)
+/* Deletes the etcd keys of the old configuration. A renamed group must have no owner under its old
+ * name, unless this node adopts the service that is already running. */
+static void delete_old_config_keys(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_agreement *found = &op->agreement;
     bool takes_up = op->op == WORLD_LEASE_ACQUIRE && op->how == GROUP_MOVE_RESTORE;
 
     for (int i = 0; i < found->old.count; i++) {
-        const char *claim = found->old.claim[i].name, *group = kv_below(claim, "group/");
+        const char *claim = found->old.claim[i].name, *group = kv_strip_prefix(claim, "group/");
 
         kv_add(call, KV_IF_UNCHANGED, found->revision, NULL, AGREED, claim);
         kv_add(call, KV_DELETE, 0, NULL, AGREED, claim);
         if (!takes_up && group != NULL) {
-            kv_add(call, KV_IF_ABSENT, 0, NULL, group, "/baton");
+            kv_add(call, KV_IF_ABSENT, 0, NULL, group, "/owner");
         }
     }
 }
 
-void agreement_require(const struct lease_op *op, struct kv_call *call)
+void agreement_add_same_config_condition(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
     bool changes = op->agreement.state == LEASE_AGREEABLE;
@@ -168,44 +169,45 @@ void agreement_require(const struct lease_op *op, struct kv_call *call)
         if (changes) {
             kv_add(call, KV_IF_UNCHANGED, op->agreement.revision, NULL, AGREED, claim);
         }
-        kv_add(call, changes ? KV_PUT : KV_IF_TEXT, 0, retained(site->shared), AGREED, claim);
+        kv_add(call, changes ? KV_PUT : KV_IF_TEXT, 0, ref_kv_value(site->shared), AGREED, claim);
     }
     if (changes) {
-        drop_old_claims(op, call);
+        delete_old_config_keys(op, call);
     }
 }
 
-void agreement_require_of_target(const struct lease_op *op, struct kv_call *call)
+void agreement_add_target_config_condition(const struct lease_op *op, struct kv_call *call)
 {
     const struct lease_site *site = op->site;
     const struct lease_agreement *found = &op->agreement;
 
     if (found->state == LEASE_DIFFERENT && found->target_offer != NULL) {
-        kv_add(call, KV_IF_TEXT, 0, retained(found->target_offer), OFFERED, site->keys, op->target);
-        kv_add(call, KV_IF_TEXT, 0, retained(found->target_offer), AGREED, "group/", site->group);
+        kv_add(
+            call, KV_IF_TEXT, 0, ref_kv_value(found->target_offer), OFFERED, site->keys,
+            op->target);
+        kv_add(
+            call, KV_IF_TEXT, 0, ref_kv_value(found->target_offer), AGREED, "group/", site->group);
     } else {
-        kv_add(call, KV_IF_TEXT, 0, retained(site->shared), OFFERED, site->keys, op->target);
-        agreement_require(op, call);
+        kv_add(call, KV_IF_TEXT, 0, ref_kv_value(site->shared), OFFERED, site->keys, op->target);
+        agreement_add_same_config_condition(op, call);
     }
 }
 
-void agreement_strike_out(const struct lease_op *op, struct kv_call *call)
+void agreement_add_server_removed_marker(const struct lease_op *op, struct kv_call *call)
 {
     kv_add(call, KV_IF_ABSENT, 0, NULL, op->site->keys, "member/", op->target);
-    kv_add(call, KV_PUT, 0, kv_text(STRUCK_OUT), OFFERED, op->site->keys, op->target);
+    kv_add(call, KV_PUT, 0, kv_value_from_text(REMOVED), OFFERED, op->site->keys, op->target);
 }
 
-/* ---- What the store has ---- */
-
-/* The text of the key that is these three parts; NULL if it was not read, or is empty. */
-static struct kv_value *read_text(
+/* Returns the value of the key `first` + `second` + `third`; NULL if it is missing or empty. */
+static struct kv_value *find_text_value_by_key(
     const struct kv_answer *answer, const char *first, const char *second, const char *third)
 {
     for (int i = 0; i < answer->n_pairs; i++) {
-        const char *rest = kv_below(answer->pair[i]->key, first);
-        const char *text = kv_as(answer->pair[i]->value, KV_TEXT);
+        const char *rest = kv_strip_prefix(answer->pair[i]->key, first);
+        const char *text = kv_value_get_if_kind(answer->pair[i]->value, KV_TEXT);
 
-        rest = rest != NULL ? kv_below(rest, second) : NULL;
+        rest = rest != NULL ? kv_strip_prefix(rest, second) : NULL;
         if (rest != NULL && strcmp(rest, third) == 0 && text != NULL && text[0] != '\0') {
             return answer->pair[i]->value;
         }
@@ -218,8 +220,8 @@ static bool is_our_configuration(const struct lease_op *op, const struct kv_valu
     return configuration != NULL && strcmp(configuration->bytes, op->site->shared->bytes) == 0;
 }
 
-/* The first field in which two objects differ; NULL if they don't. */
-static const char *first_difference(json_t *ours, json_t *theirs)
+/* Returns the first field in which two JSON objects differ, or NULL if they are equal. */
+static const char *find_differing_field(json_t *ours, json_t *theirs)
 {
     const char *field;
     json_t *value;
@@ -237,20 +239,21 @@ static const char *first_difference(json_t *ours, json_t *theirs)
     return NULL;
 }
 
-static void say_difference(struct lease_op *op, json_t *agreed, const char *server, bool silent)
+static void describe_config_difference(
+    struct lease_op *op, json_t *agreed, const char *server, bool silent)
 {
     json_t *ours = json_loads(op->site->shared->bytes, 0, NULL), *here = ours, *there = agreed;
-    const char *field = first_difference(here, there), *a, *b;
+    const char *field = find_differing_field(here, there), *a, *b;
     char *text = op->agreement.difference;
     size_t size = sizeof op->agreement.difference, same = 0, len;
 
     if (json_is_object(json_object_get(here, field))) {
         here = json_object_get(here, field);
         there = json_object_get(there, field);
-        field = first_difference(here, there);
+        field = find_differing_field(here, there);
     }
-    a = text_in(here, field);
-    b = text_in(there, field);
+    a = get_string_field(here, field);
+    b = get_string_field(there, field);
     for (size_t i = 0; a[i] != '\0' && a[i] == b[i]; i++) {
         same = a[i] == ' ' ? i + 1 : same;
     }
@@ -261,14 +264,14 @@ static void say_difference(struct lease_op *op, json_t *agreed, const char *serv
     if (silent && len < size) {
         snprintf(
             text + len, size - len,
-            ". If %s is gone for good: baton confirm-stopped %s %s --reason gone", server,
+            ". If %s is permanently gone: baton confirm-stopped %s %s --reason gone", server,
             op->site->group, server);
     }
     json_decref(ours);
 }
 
-/* Does each server of another agreed configuration have ours by now? */
-static void judge_agreed(
+/* Checks whether every server of an older agreed configuration now has this node's version. */
+static void check_all_servers_have_new_config(
     struct lease_op *op, const struct kv_answer *answer, const struct kv_value *configuration)
 {
     struct lease_agreement *found = &op->agreement;
@@ -277,39 +280,41 @@ static void judge_agreed(
 
     json_object_foreach(json_object_get(agreed, "servers"), server, address)
     {
-        const struct kv_value *offer = read_text(answer, OFFERED, op->site->keys, server);
+        const struct kv_value *offer =
+            find_text_value_by_key(answer, OFFERED, op->site->keys, server);
 
         found->target_listed = found->target_listed || strcmp(server, op->target) == 0;
         if (found->state != LEASE_DIFFERENT && !is_our_configuration(op, offer) &&
-            (offer == NULL || strcmp(offer->bytes, STRUCK_OUT) != 0)) {
+            (offer == NULL || strcmp(offer->bytes, REMOVED) != 0)) {
             found->state = LEASE_DIFFERENT;
-            say_difference(
+            describe_config_difference(
                 op, agreed, server,
-                offer == NULL && strcmp(text_in(agreed, "group"), op->site->group) == 0);
+                offer == NULL && strcmp(get_string_field(agreed, "group"), op->site->group) == 0);
         }
     }
-    add_claims_of(&found->old, &op->site->claims, agreed);
+    derive_etcd_keys_from_config(&found->old, &op->site->claims, agreed);
     json_decref(agreed);
 }
 
 void agreement_fini(struct lease_agreement *agreement)
 {
-    kv_value_drop(agreement->target_offer);
+    kv_value_unref(agreement->target_offer);
     memory_free(agreement->old.claim);
 }
 
-void agreement_read(struct lease_op *op, const struct kv_answer *answer)
+void agreement_compare_peer_configs(struct lease_op *op, const struct kv_answer *answer)
 {
     const struct lease_site *site = op->site;
     struct lease_agreement *found = &op->agreement;
-    struct kv_value *offer = read_text(answer, OFFERED, site->keys, op->target);
+    struct kv_value *offer = find_text_value_by_key(answer, OFFERED, site->keys, op->target);
 
     agreement_fini(found);
     *found = (struct lease_agreement){.state = LEASE_AGREED,
                                       .revision = answer->revision,
-                                      .target_offer = offer != NULL ? retained(offer) : NULL};
+                                      .target_offer = offer != NULL ? ref_kv_value(offer) : NULL};
     for (int i = 0; i < site->claims.count; i++) {
-        const struct kv_value *agreed = read_text(answer, AGREED, site->claims.claim[i].name, "");
+        const struct kv_value *agreed =
+            find_text_value_by_key(answer, AGREED, site->claims.claim[i].name, "");
 
         if (is_our_configuration(op, agreed)) {
             found->target_listed = found->target_listed || op->to != GROUP_NOBODY;
@@ -317,7 +322,7 @@ void agreement_read(struct lease_op *op, const struct kv_answer *answer)
         }
         found->state = found->state == LEASE_AGREED ? LEASE_AGREEABLE : found->state;
         if (agreed != NULL) {
-            judge_agreed(op, answer, agreed);
+            check_all_servers_have_new_config(op, answer, agreed);
         }
     }
 }

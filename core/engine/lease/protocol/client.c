@@ -1,4 +1,4 @@
-/* Carries each dialogue on, call by call, within the time of its request. */
+/* Runs each operation on a lease as a sequence of etcd requests, within one overall timeout. */
 #include "engine/lease/protocol/client.h"
 
 #include "base/memory.h"
@@ -10,54 +10,57 @@
 #include <string.h>
 #include <utlist.h>
 
-#define OURS    (UINT64_C(1) << 63) /* in the number of a request that is carried out here */
-#define LOOK_MS 1000 /* a watch reads by itself so often: a stream may be dead and not say so */
+#define OWN_REQUEST_BIT                                                                            \
+    (UINT64_C(1) << 63) /* set in the ids of requests that this client handles itself */
+#define WATCH_POLL_MS                                                                              \
+    1000 /* an etcd watch also polls at this interval, because its stream may hang silently */
 
-struct dialogue {
+struct operation {
     struct lease_client *client;
     uint64_t number;
     world_done_fn *done;
     void *arg;
     int64_t timeout_ms, until_ms;
-    uint64_t call;    /* the request behind that is under way */
-    int64_t asked_ms; /* since then */
-    bool waits;       /* that is a watch */
+    uint64_t call;         /* id of the etcd request in progress */
+    int64_t call_start_ms; /* start time of the etcd request in progress */
+    bool watching;         /* the etcd request in progress is a watch */
     bool of_pool;
     union {
         struct lease_op lease;
         struct pool_op pool;
     } op;
-    struct dialogue *prev, *next;
+    struct operation *prev, *next;
 };
 
 struct lease_client {
-    struct world_proxy front; /* first */
+    struct world_proxy front; /* must be the first member */
     struct lease_site site;
     struct lease_memory memory;
-    uint64_t made; /* dialogues */
-    struct dialogue *dialogues;
+    uint64_t n_started; /* number of lease operations started so far */
+    struct operation *operations;
 };
 
-static struct lease_end *end_of(struct dialogue *dialogue)
+static struct lease_end *get_lease_operation_result(struct operation *operation)
 {
-    return dialogue->of_pool ? &dialogue->op.pool.end : &dialogue->op.lease.end;
+    return operation->of_pool ? &operation->op.pool.end : &operation->op.lease.end;
 }
 
-static void dialogue_free(struct dialogue *dialogue)
+static void free_etcd_operation(struct operation *operation)
 {
-    if (dialogue->of_pool) {
-        pool_op_fini(&dialogue->op.pool);
+    if (operation->of_pool) {
+        pool_free_etcd_operation(&operation->op.pool);
     } else {
-        lease_op_fini(&dialogue->op.lease);
+        lease_op_fini(&operation->op.lease);
     }
-    memory_free(dialogue);
+    memory_free(operation);
 }
 
-/* `last`: what the last call came to. Whoever is told may free the client. */
-static void dialogue_ends(struct dialogue *dialogue, const struct world_result *last, int code)
+/* Completes a lease operation; `last` is etcd's last reply. The callback may free the client. */
+static void complete_etcd_operation(
+    struct operation *operation, const struct world_result *last, int code)
 {
-    const struct lease_end *end = end_of(dialogue);
-    const struct lease_op *op = &dialogue->op.lease;
+    const struct lease_end *end = get_lease_operation_result(operation);
+    const struct lease_op *op = &operation->op.lease;
     char detail[LEASE_DETAIL_MAX + 320];
     struct world_result result = {
         .outcome = end->outcome,
@@ -73,8 +76,8 @@ static void dialogue_ends(struct dialogue *dialogue, const struct world_result *
         snprintf(detail, sizeof detail, "%s: %s", last->out, end->detail);
         result.detail = detail;
     }
-    if (dialogue->of_pool) {
-        result.out = dialogue->op.pool.out != NULL ? dialogue->op.pool.out : "";
+    if (operation->of_pool) {
+        result.out = operation->op.pool.out != NULL ? operation->op.pool.out : "";
     } else if (op->op == WORLD_LEASE_WATCH && end->outcome == WORLD_OK) {
         result.snapshot = &op->view.snapshot;
         result.code = 0;
@@ -82,146 +85,152 @@ static void dialogue_ends(struct dialogue *dialogue, const struct world_result *
         result.difference = op->agreement.difference;
     }
     result.out_len = strlen(result.out);
-    DL_DELETE(dialogue->client->dialogues, dialogue);
-    dialogue->done(dialogue->arg, dialogue->number, &result);
-    dialogue_free(dialogue);
+    DL_DELETE(operation->client->operations, operation);
+    operation->done(operation->arg, operation->number, &result);
+    free_etcd_operation(operation);
 }
 
-static void on_store_answer(void *arg, uint64_t request, const struct world_result *result);
+static void on_etcd_reply(void *arg, uint64_t request, const struct world_result *result);
 
-static void dialogue_calls(struct dialogue *dialogue, enum lease_next next, int64_t now_ms)
+static void send_etcd_request(struct operation *operation, enum lease_next next, int64_t now_ms)
 {
-    struct world_request request = {.kind = WORLD_STORE, .timeout_ms = dialogue->until_ms - now_ms};
+    struct world_request request = {
+        .kind = WORLD_STORE, .timeout_ms = operation->until_ms - now_ms};
 
-    dialogue->waits = next == LEASE_WAIT;
-    dialogue->asked_ms = now_ms;
-    if (dialogue->waits && request.timeout_ms > LOOK_MS) {
-        request.timeout_ms = LOOK_MS;
+    operation->watching = next == LEASE_WAIT;
+    operation->call_start_ms = now_ms;
+    if (operation->watching && request.timeout_ms > WATCH_POLL_MS) {
+        request.timeout_ms = WATCH_POLL_MS;
     }
-    request.u.store.whole_ms = dialogue->timeout_ms;
-    request.u.store.call = dialogue->of_pool ? pool_op_ask(&dialogue->op.pool)
-                           : dialogue->waits ? transaction_watch(&dialogue->op.lease)
-                                             : lease_op_ask(&dialogue->op.lease);
-    dialogue->call =
-        world_start(dialogue->client->front.behind, &request, on_store_answer, dialogue);
-    kv_call_drop(request.u.store.call);
+    request.u.store.total_timeout_ms = operation->timeout_ms;
+    request.u.store.call = operation->of_pool ? pool_op_build_etcd_request(&operation->op.pool)
+                           : operation->watching
+                               ? transaction_build_watch_request(&operation->op.lease)
+                               : lease_op_build_etcd_request(&operation->op.lease);
+    operation->call =
+        world_start_io_request(operation->client->front.behind, &request, on_etcd_reply, operation);
+    kv_call_unref(request.u.store.call);
 }
 
-/* Its time is up, or the store can't be asked at all. */
-static void dialogue_gives_up(
-    struct dialogue *dialogue, const struct world_result *last, bool heard)
+/* Ends a lease operation that has timed out or can't reach etcd. */
+static void abort_etcd_operation(
+    struct operation *operation, const struct world_result *last, bool store_replied)
 {
-    *end_of(dialogue) = (struct lease_end){.outcome = WORLD_UNKNOWN};
-    if (last->outcome != WORLD_UNKNOWN || dialogue->waits) {
-        lease_end(
-            end_of(dialogue), WORLD_UNKNOWN, "%s within %.6g s",
-            dialogue->waits ? "nothing new" : "not done", (double)dialogue->timeout_ms / 1000);
+    *get_lease_operation_result(operation) = (struct lease_end){.outcome = WORLD_UNKNOWN};
+    if (last->outcome != WORLD_UNKNOWN || operation->watching) {
+        lease_finish_operation(
+            get_lease_operation_result(operation), WORLD_UNKNOWN, "%s within %.6g s",
+            operation->watching ? "no changes" : "not completed",
+            (double)operation->timeout_ms / 1000);
     }
-    if (!dialogue->of_pool) {
-        lease_op_late(&dialogue->op.lease);
+    if (!operation->of_pool) {
+        lease_op_fail_if_lease_not_replaced(&operation->op.lease);
     }
-    dialogue_ends(dialogue, last, heard ? 0 : -1);
+    complete_etcd_operation(operation, last, store_replied ? 0 : -1);
 }
 
-static void on_store_answer(void *arg, uint64_t request, const struct world_result *result)
+static void on_etcd_reply(void *arg, uint64_t request, const struct world_result *result)
 {
-    struct dialogue *dialogue = arg;
-    int64_t now_ms = world_now_ms(dialogue->client->front.behind);
-    bool late = now_ms >= dialogue->until_ms;
+    struct operation *operation = arg;
+    int64_t now_ms = world_now_ms(operation->client->front.behind);
+    bool late = now_ms >= operation->until_ms;
     enum lease_next next;
 
     (void)request;
-    if (dialogue->waits && (result->outcome == WORLD_OK || now_ms > dialogue->asked_ms)) {
-        next = lease_op_waited(&dialogue->op.lease, result->outcome == WORLD_OK);
+    if (operation->watching && (result->outcome == WORLD_OK || now_ms > operation->call_start_ms)) {
+        next = lease_op_continue_etcd_watch(&operation->op.lease, result->outcome == WORLD_OK);
     } else if (result->outcome == WORLD_UNKNOWN) {
-        dialogue_gives_up(
-            dialogue, result,
-            late && now_ms - dialogue->asked_ms < LOOK_MS && dialogue->timeout_ms > LOOK_MS);
+        abort_etcd_operation(
+            operation, result,
+            late && now_ms - operation->call_start_ms < WATCH_POLL_MS &&
+                operation->timeout_ms > WATCH_POLL_MS);
         return;
     } else if (result->outcome == WORLD_FAIL) {
-        end_of(dialogue)->refused = true;
-        next =
-            lease_end(end_of(dialogue), WORLD_FAIL, "the store refuses it: %.400s", result->detail);
+        get_lease_operation_result(operation)->refused = true;
+        next = lease_finish_operation(
+            get_lease_operation_result(operation), WORLD_FAIL, "etcd refused the request: %.400s",
+            result->detail);
     } else {
-        next = dialogue->of_pool ? pool_op_hear(&dialogue->op.pool, result->answer)
-                                 : lease_op_hear(&dialogue->op.lease, result->answer);
+        next = operation->of_pool ? pool_op_handle_etcd_reply(&operation->op.pool, result->answer)
+                                  : lease_op_handle_reply(&operation->op.lease, result->answer);
     }
     if (next == LEASE_END) {
-        dialogue_ends(dialogue, result, -1);
+        complete_etcd_operation(operation, result, -1);
     } else if (late) {
-        dialogue_gives_up(dialogue, result, true);
+        abort_etcd_operation(operation, result, true);
     } else {
-        dialogue_calls(dialogue, next, now_ms);
+        send_etcd_request(operation, next, now_ms);
     }
 }
 
-static void on_ended_at_once(void *arg, uint64_t request, const struct world_result *result)
+static void on_deferred_completion_timer(
+    void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
-    dialogue_ends(arg, result, -1);
+    complete_etcd_operation(arg, result, -1);
 }
 
-/* ---- The world in front ---------------------------------------------------------------------- */
-
-static uint64_t client_start(
+static uint64_t lease_client_start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct lease_client *client = (struct lease_client *)world;
     struct world *behind = client->front.behind;
-    struct dialogue *dialogue;
+    struct operation *operation;
     enum lease_next next;
     int64_t now_ms;
 
     if (request->kind != WORLD_LEASE && request->kind != WORLD_POOL) {
-        return world_start(behind, request, done, arg);
+        return world_start_io_request(behind, request, done, arg);
     }
     now_ms = world_now_ms(behind);
-    dialogue = memory_zeroed(1, sizeof *dialogue);
-    dialogue->client = client;
-    dialogue->number = OURS | ++client->made;
-    dialogue->done = done;
-    dialogue->arg = arg;
-    dialogue->timeout_ms = request->timeout_ms;
-    dialogue->until_ms = now_ms + request->timeout_ms;
-    dialogue->of_pool = request->kind == WORLD_POOL;
-    DL_APPEND(client->dialogues, dialogue);
+    operation = memory_calloc(1, sizeof *operation);
+    operation->client = client;
+    operation->number = OWN_REQUEST_BIT | ++client->n_started;
+    operation->done = done;
+    operation->arg = arg;
+    operation->timeout_ms = request->timeout_ms;
+    operation->until_ms = now_ms + request->timeout_ms;
+    operation->of_pool = request->kind == WORLD_POOL;
+    DL_APPEND(client->operations, operation);
     next =
-        dialogue->of_pool
-            ? pool_op_begin(&dialogue->op.pool, &client->site, &client->memory, request, behind)
-            : lease_op_begin(&dialogue->op.lease, &client->site, &client->memory, request, behind);
-    if (next == LEASE_END) { /* nobody is told from within a start */
-        dialogue->call = world_start(
-            behind, &(struct world_request){.kind = WORLD_SLEEP}, on_ended_at_once, dialogue);
+        operation->of_pool
+            ? pool_begin_etcd_operation(
+                  &operation->op.pool, &client->site, &client->memory, request, behind)
+            : lease_op_begin(&operation->op.lease, &client->site, &client->memory, request, behind);
+    if (next == LEASE_END) { /* callbacks must not run from within world_start_io_request */
+        operation->call = world_start_io_request(
+            behind, &(struct world_request){.kind = WORLD_SLEEP}, on_deferred_completion_timer,
+            operation);
     } else {
-        dialogue_calls(dialogue, next, now_ms);
+        send_etcd_request(operation, next, now_ms);
     }
-    return dialogue->number;
+    return operation->number;
 }
 
-static void client_cancel(struct world *world, uint64_t request)
+static void lease_client_cancel_request(struct world *world, uint64_t request)
 {
     struct lease_client *client = (struct lease_client *)world;
-    struct dialogue *dialogue;
+    struct operation *operation;
 
-    if ((request & OURS) == 0) {
-        world_cancel(client->front.behind, request);
+    if ((request & OWN_REQUEST_BIT) == 0) {
+        world_cancel_io_request(client->front.behind, request);
         return;
     }
-    DL_SEARCH_SCALAR(client->dialogues, dialogue, number, request);
-    if (dialogue != NULL) {
-        world_cancel(client->front.behind, dialogue->call);
-        DL_DELETE(client->dialogues, dialogue);
-        dialogue_free(dialogue);
+    DL_SEARCH_SCALAR(client->operations, operation, number, request);
+    if (operation != NULL) {
+        world_cancel_io_request(client->front.behind, operation->call);
+        DL_DELETE(client->operations, operation);
+        free_etcd_operation(operation);
     }
 }
 
 struct lease_client *lease_client_new(struct world *behind, const char *self, uint32_t machine)
 {
-    struct lease_client *client = memory_zeroed(1, sizeof *client);
+    struct lease_client *client = memory_calloc(1, sizeof *client);
 
     world_proxy_init(&client->front, behind);
-    client->front.ops.start = client_start;
-    client->front.ops.cancel = client_cancel;
+    client->front.ops.start = lease_client_start_request;
+    client->front.ops.cancel = lease_client_cancel_request;
     text_copy(client->site.self, sizeof client->site.self, self);
     client->site.machine = machine;
     return client;
@@ -232,19 +241,19 @@ void lease_client_free(struct lease_client *client)
     if (client == NULL) {
         return;
     }
-    while (client->dialogues != NULL) {
-        client_cancel(&client->front.world, client->dialogues->number);
+    while (client->operations != NULL) {
+        lease_client_cancel_request(&client->front.world, client->operations->number);
     }
-    agreement_forget(&client->site);
+    agreement_free_local_config(&client->site);
     memory_free(client);
 }
 
-struct world *lease_client_world(struct lease_client *client)
+struct world *lease_client_get_io_interface(struct lease_client *client)
 {
     return &client->front.world;
 }
 
-void lease_client_describe(
+void lease_client_set_group_config(
     struct lease_client *client, const struct site *site, const struct lease_times *times,
     const char *service)
 {
@@ -256,18 +265,17 @@ void lease_client_describe(
     for (int i = 0; i < site->n_nodes; i++) {
         text_copy(ours->node[i].name, sizeof ours->node[i].name, site->node[i].name);
     }
-    agreement_describe(ours, site, times, service);
+    agreement_set_local_config(ours, site, times, service);
 }
 
-/* ---- For the explorer ------------------------------------------------------------------------ */
-
-/* What an operation is about stands in its call or in the controller; here is how far it is. */
-uint64_t lease_client_digest(
+/* Hashes, for the simulator, only the progress of each lease operation; its arguments are hashed
+ * with its etcd request or with the controller. */
+uint64_t lease_client_hash_state(
     const struct lease_client *client, const struct lease_names *names, uint64_t hash)
 {
     const struct lease_memory *memory = &client->memory;
     int64_t now_ms = world_now_ms(client->front.behind);
-    const struct dialogue *dialogue;
+    const struct operation *operation;
     uint64_t all = 0;
 
     hash = hash_mix(hash, names->lease(names->arg, memory->lease));
@@ -277,15 +285,15 @@ uint64_t lease_client_digest(
     for (int i = 0; i < client->site.n_nodes; i++) {
         hash = hash_mix(hash, names->lease(names->arg, memory->seen_lease[i]));
     }
-    DL_FOREACH(client->dialogues, dialogue)
+    DL_FOREACH(client->operations, operation)
     {
-        const struct lease_op *op = &dialogue->op.lease;
-        uint64_t stage = dialogue->of_pool
-                             ? (uint64_t)dialogue->op.pool.op << 32 | dialogue->op.pool.stage
+        const struct lease_op *op = &operation->op.lease;
+        uint64_t stage = operation->of_pool
+                             ? (uint64_t)operation->op.pool.op << 32 | operation->op.pool.stage
                              : (uint64_t)op->op << 24 | op->stage << 16 | op->agreement.state << 8 |
                                    (unsigned)op->tries << 1 | op->rebind;
 
-        all += hash_mix(hash_mix(1, stage), (uint64_t)(dialogue->until_ms - now_ms));
+        all += hash_mix(hash_mix(1, stage), (uint64_t)(operation->until_ms - now_ms));
     }
     return hash_mix(hash, all);
 }

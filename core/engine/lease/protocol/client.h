@@ -1,28 +1,27 @@
-/* What a lease means, once: a world in front of another one. It takes the requests WORLD_LEASE and
- * WORLD_POOL, and makes of each a short dialogue of WORLD_STORE calls (engine/lease/kv.h) with the
- * world behind it, which has etcd or a simulated store. All else goes through.
+/* The lease protocol, implemented as a world that wraps another world. It translates each
+ * WORLD_LEASE and WORLD_POOL request into a sequence of WORLD_STORE calls (engine/lease/kv.h) to
+ * etcd or a simulated store, and forwards all other requests.
  *
- * Keys of a group with a batond on every node, below GROUP/:
+ * Keys of a group in peer mode, below GROUP/:
  *
- *   baton        who holds it, bound to the lease of the owner's batond
- *   epoch        of the last grant; put in the same transaction as the baton, never deleted
- *   member/NAME  what the batond of NAME publishes, bound to its lease
- *   pause        put, never deleted, so that its revision only rises
- *   wish         a command that was forwarded; its revision is its id
- *   answer       to the last forwarded command that was carried out or refused
+ *   owner        the owner key: names the active node, and is bound to that node's lease
+ *   epoch        epoch of the last grant; written together with the owner key, never deleted
+ *   member/NAME  the state that node NAME publishes, bound to its lease
+ *   pause        whether the group is paused; never deleted, so that its revision only rises
+ *   command      a forwarded command; its revision is its id
+ *   answer       the result of the last forwarded command
  *
- * The configuration that all of them must share (agreement.c):
+ * The configuration that all peers must share (agreement.c):
  *
- *   .agreed/CLAIM        as it was agreed last
- *   .offered/GROUP/NAME  as the batond of NAME has it, bound to its lease; or "struck out"
+ *   .agreed/CLAIM        the last agreed configuration
+ *   .offered/GROUP/NAME  the configuration of node NAME, bound to its lease; or "removed"
  *
  * Controllers that share groups (pool.c), below pool/:
  *
- *   controller/NAME   one that is there, bound to its lease; its value tells its groups from others
- *   group/GROUP/has   the name of the one that has the group, bound to its lease
- *   group/GROUP/kept  what that one keeps of it; never deleted, so that its revision only rises:
- *                     by it a change that arrives late is known, and not made
- */
+ *   controller/NAME         a running controller, bound to its lease; holds a hash of its groups
+ *   group/GROUP/controller  the name of the controller that has the group, bound to its lease
+ *   group/GROUP/state       the group's saved state; never deleted, so that its revision only
+ *                           rises and a delayed write is rejected */
 #ifndef BATON_ENGINE_LEASE_PROTOCOL_CLIENT_H
 #define BATON_ENGINE_LEASE_PROTOCOL_CLIENT_H
 
@@ -30,28 +29,28 @@
 
 struct lease_client;
 
-/* `behind` is borrowed. `self` names the node or the controller that asks. `machine` differs from
- * one machine to another and with each boot, 0: not known. A lease is taken up only by the machine
- * that made it. */
+/* Creates a lease client on top of the borrowed I/O interface `behind`. `self` names this node or
+ * controller. `machine` identifies this machine and boot (0: unknown); only the machine that
+ * created a lease may reuse it. */
 struct lease_client *lease_client_new(struct world *behind, const char *self, uint32_t machine);
-/* What is still under way is cancelled. NULL is fine. */
+/* Cancels all pending requests and frees the client. Accepts NULL. */
 void lease_client_free(struct lease_client *client);
-struct world *lease_client_world(struct lease_client *client);
+struct world *lease_client_get_io_interface(struct lease_client *client);
 
-/* The group that WORLD_LEASE is about, before the first such request and after each reload; all is
- * copied. `service` is what its policy controls. All peers must have these alike. */
-void lease_client_describe(
+/* Sets the group for WORLD_LEASE requests; call it before the first request and after each reload.
+ * `service` lists the policy's resources. The arguments are copied, and must match on all peers. */
+void lease_client_set_group_config(
     struct lease_client *client, const struct site *site, const struct lease_times *times,
     const char *service);
 
-/* For the explorer: `hash` with all that the client knows and does. Numbers of leases and revisions
- * are drawn or rise for ever, so `names` gives each a number that says only what it stands for. */
+/* Lets the explorer hash the client's state. Lease ids are random and revisions grow without bound,
+ * so these callbacks map each to a canonical number. */
 struct lease_names {
     uint64_t (*lease)(const void *arg, int64_t lease);
     uint64_t (*revision)(const void *arg, int64_t revision);
     const void *arg;
 };
-uint64_t lease_client_digest(
+uint64_t lease_client_hash_state(
     const struct lease_client *client, const struct lease_names *names, uint64_t hash);
 
 #endif

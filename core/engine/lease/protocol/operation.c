@@ -1,12 +1,10 @@
-/* An operation, call by call.
+/* The state machines of a peer's lease operations.
  *
- * Why a renewal is proven by a read: a lease is renewed by the server that leads, without asking
- * the others. One that was stopped for a while (or whose network was) goes on as if it still
- * led, until it hears of the new leader; what it renews then, nobody else knows of. So a
- * renewal is followed by a linearizable read, for which a majority must agree who leads. Where
- * the answers to both have the same raft term, whoever answered the renewal was leading, or
- * asked the one that was. Where not, the lease is renewed once more.
- */
+ * A renewal is confirmed by a read, because the etcd leader renews a lease without consulting its
+ * followers. A leader that was stopped or partitioned for a while keeps acting as the leader until
+ * it learns of its successor, and its renewals are lost. A linearizable read requires a majority to
+ * agree on the leader. If both replies have the same Raft term, the real leader made the renewal;
+ * otherwise the lease is renewed again. */
 #include "base/text.h"
 #include "internal.h"
 
@@ -15,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum lease_next lease_end(
+enum lease_next lease_finish_operation(
     struct lease_end *end, enum world_outcome outcome, const char *format, ...)
 {
     va_list args;
@@ -27,60 +25,58 @@ enum lease_next lease_end(
     return LEASE_END;
 }
 
-static enum lease_next go(struct lease_op *op, enum lease_stage stage)
+static enum lease_next set_lease_operation_state(struct lease_op *op, enum lease_stage stage)
 {
     op->stage = stage;
-    return LEASE_ASK;
+    return LEASE_CALL;
 }
 
-/* Another transaction came between the read and ours: once more. */
-static enum lease_next again(struct lease_op *op, enum lease_stage stage)
+/* Retries at `stage` after a conflict with another transaction, up to LEASE_TRIES_MAX times. */
+static enum lease_next retry_lease_operation(struct lease_op *op, enum lease_stage stage)
 {
     if (++op->tries >= LEASE_TRIES_MAX) {
-        return lease_end(
-            &op->end, WORLD_UNKNOWN, "lost against other transactions %d times", LEASE_TRIES_MAX);
+        return lease_finish_operation(
+            &op->end, WORLD_UNKNOWN, "the etcd transaction conflicted with others %d times",
+            LEASE_TRIES_MAX);
     }
-    return go(op, stage);
+    return set_lease_operation_state(op, stage);
 }
 
-/* ---- What the store has ------------------------------------------------------------------ */
-
-static bool baton_is_free(const struct lease_view *view)
+static bool has_no_owner(const struct lease_view *view)
 {
     return view->snapshot.owner == GROUP_NOBODY;
 }
 
-static bool baton_is_ours(const struct lease_op *op)
+static bool is_owned_by_our_lease(const struct lease_op *op)
 {
-    return op->lease != 0 && op->view.baton_lease == op->lease;
+    return op->lease != 0 && op->view.owner_lease == op->lease;
 }
 
-/* "b has the baton with epoch 8", ends the operation. */
-static enum lease_next end_with_owner(
+/* Ends a lease operation with a message that names the group's current owner and epoch. */
+static enum lease_next finish_with_message_naming_owner(
     struct lease_op *op, enum world_outcome outcome, const char *what)
 {
     const struct lease_view *view = &op->view;
 
-    if (baton_is_free(view)) {
-        return lease_end(
-            &op->end, outcome, "%s: nobody has the baton, the last epoch is %" PRId64, what,
+    if (has_no_owner(view)) {
+        return lease_finish_operation(
+            &op->end, outcome, "%s: no node owns the group, the last epoch is %" PRId64, what,
             view->snapshot.epoch);
     }
-    return lease_end(
-        &op->end, outcome, "%s: %s has the baton with epoch %" PRId64 "%s", what,
-        view->owner[0] != 0 ? view->owner : "somebody unknown", view->snapshot.epoch,
-        strcmp(view->owner, op->site->self) == 0 && !baton_is_ours(op) ? ", under another lease"
-                                                                       : "");
+    return lease_finish_operation(
+        &op->end, outcome, "%s: %s owns the group with epoch %" PRId64 "%s", what,
+        view->owner[0] != 0 ? view->owner : "an unknown node", view->snapshot.epoch,
+        strcmp(view->owner, op->site->self) == 0 && !is_owned_by_our_lease(op)
+            ? ", under another lease"
+            : "");
 }
 
-/* ---- Renew --------------------------------------------------------------------------------- */
-
-/* The number of a lease is positive, and names the machine that made it: another machine with the
- * same configuration would take the lease for that of its own earlier run, and both would serve.
- * A client that does not know its machine makes an odd number. */
+/* A lease id is positive and encodes the machine that created it. Otherwise a second machine with
+ * the same configuration would mistake the lease for that of its own previous run, and both would
+ * serve. A client that does not know its machine creates an odd id. */
 #define MACHINE_BITS (UINT64_C(0xfffff) << 1)
 
-static uint64_t new_lease_number(const struct lease_site *site, uint64_t random)
+static uint64_t make_lease_id(const struct lease_site *site, uint64_t random)
 {
     if (site->machine == 0) {
         return (random & INT64_MAX) | 1;
@@ -89,36 +85,36 @@ static uint64_t new_lease_number(const struct lease_site *site, uint64_t random)
            ((uint64_t)site->machine << 1 & MACHINE_BITS);
 }
 
-static bool may_take_up(const struct lease_site *site, int64_t lease)
+static bool can_reuse_lease(const struct lease_site *site, int64_t lease)
 {
     return lease != 0 && ((lease & 1) != 0 ||
                           (((uint64_t)lease ^ (uint64_t)site->machine << 1) & MACHINE_BITS) == 0);
 }
 
-static enum lease_next renew_begin(struct lease_op *op)
+static enum lease_next begin_renewal(struct lease_op *op)
 {
     if (!op->memory->known) {
-        return go(op, LEASE_STAGE_ALL);
+        return set_lease_operation_state(op, LEASE_STAGE_ALL);
     }
-    return go(op, op->lease != 0 ? LEASE_STAGE_KEEP : LEASE_STAGE_GRANT);
+    return set_lease_operation_state(op, op->lease != 0 ? LEASE_STAGE_KEEP : LEASE_STAGE_GRANT);
 }
 
-/* The first of a run: is there a lease of an earlier one? */
-static enum lease_next renew_found(struct lease_op *op)
+/* On the first renewal after startup, reuses the previous batond process's lease, if any. */
+static enum lease_next reuse_or_create_lease(struct lease_op *op)
 {
     const struct lease_view *view = &op->view;
     int self = names_find(NODES_OF(op->site), op->site->self);
 
-    if (strcmp(view->owner, op->site->self) == 0 && may_take_up(op->site, view->baton_lease)) {
-        op->lease = view->baton_lease;
+    if (strcmp(view->owner, op->site->self) == 0 && can_reuse_lease(op->site, view->owner_lease)) {
+        op->lease = view->owner_lease;
     }
-    if (op->lease == 0 && self >= 0 && may_take_up(op->site, view->member_lease[self])) {
+    if (op->lease == 0 && self >= 0 && can_reuse_lease(op->site, view->member_lease[self])) {
         op->lease = view->member_lease[self];
     }
-    return go(op, op->lease != 0 ? LEASE_STAGE_KEEP : LEASE_STAGE_GRANT);
+    return set_lease_operation_state(op, op->lease != 0 ? LEASE_STAGE_KEEP : LEASE_STAGE_GRANT);
 }
 
-static enum lease_next renew_kept(struct lease_op *op, const struct kv_answer *answer)
+static enum lease_next handle_keepalive_reply(struct lease_op *op, const struct kv_answer *answer)
 {
     int64_t ttl_s = answer->ttl_s;
 
@@ -127,64 +123,64 @@ static enum lease_next renew_kept(struct lease_op *op, const struct kv_answer *a
         op->memory->lease = op->lease = 0;
         op->memory->known = op->memory->gone = true;
         op->memory->member_revision = 0;
-        return go(op, LEASE_STAGE_GRANT);
+        return set_lease_operation_state(op, LEASE_STAGE_GRANT);
     }
-    /* Made for a shorter time than we would count on, or by a version that named no machine. */
+    /* Replace a lease whose TTL is shorter than configured, or whose id names no machine. */
     op->rebind = ttl_s * 1000 < op->ttl_ms || ((op->lease & 1) != 0 && op->site->machine != 0);
-    return go(op, op->rebind ? LEASE_STAGE_GRANT : LEASE_STAGE_PROOF);
+    return set_lease_operation_state(op, op->rebind ? LEASE_STAGE_GRANT : LEASE_STAGE_PROOF);
 }
 
-static enum lease_next renew_proven(struct lease_op *op)
+static enum lease_next handle_renewal_confirmation(struct lease_op *op)
 {
     if (op->view.term != op->term) {
-        return again(op, LEASE_STAGE_KEEP);
+        return retry_lease_operation(op, LEASE_STAGE_KEEP);
     }
     op->memory->lease = op->lease;
     op->memory->known = true;
-    return lease_end(&op->end, WORLD_OK, "lease %" PRIx64 " renewed", (uint64_t)op->lease);
+    return lease_finish_operation(
+        &op->end, WORLD_OK, "lease %" PRIx64 " renewed", (uint64_t)op->lease);
 }
 
-static enum lease_next renew_granted(struct lease_op *op)
+static enum lease_next handle_lease_grant_reply(struct lease_op *op)
 {
     struct lease_memory *memory = op->memory;
     bool gone = memory->gone;
 
     if (op->rebind && op->stage == LEASE_STAGE_GRANT) {
-        return go(op, LEASE_STAGE_BATON);
+        return set_lease_operation_state(op, LEASE_STAGE_OWNER);
     }
-    if (op->rebind && op->stage == LEASE_STAGE_BATON) {
-        return go(op, LEASE_STAGE_MEMBER);
+    if (op->rebind && op->stage == LEASE_STAGE_OWNER) {
+        return set_lease_operation_state(op, LEASE_STAGE_MEMBER);
     }
     op->lease = (int64_t)op->random;
     memory->lease = op->lease;
     memory->known = true;
     memory->gone = false;
     memory->member_revision = 0;
-    return gone ? lease_end(
-                      &op->end, WORLD_FAIL, "the lease was gone; there is a new one, %" PRIx64,
+    return gone ? lease_finish_operation(
+                      &op->end, WORLD_FAIL, "the lease had expired; created the new lease %" PRIx64,
                       (uint64_t)op->lease)
-                : lease_end(&op->end, WORLD_OK, "lease %" PRIx64 " made", (uint64_t)op->lease);
+                : lease_finish_operation(
+                      &op->end, WORLD_OK, "lease %" PRIx64 " created", (uint64_t)op->lease);
 }
 
-static enum lease_next renew_heard(struct lease_op *op, const struct kv_answer *answer)
+static enum lease_next handle_renew_reply(struct lease_op *op, const struct kv_answer *answer)
 {
     switch (op->stage) {
     case LEASE_STAGE_ALL:
-        return renew_found(op);
+        return reuse_or_create_lease(op);
     case LEASE_STAGE_KEEP:
-        return renew_kept(op, answer);
+        return handle_keepalive_reply(op, answer);
     case LEASE_STAGE_PROOF:
-        return renew_proven(op);
+        return handle_renewal_confirmation(op);
     default:
-        return renew_granted(op);
+        return handle_lease_grant_reply(op);
     }
 }
 
-/* ---- Watch --------------------------------------------------------------------------------- */
-
-/* The highest revision does not show every change: a deleted key has none, and a store that was
- * restored from a backup uses the same revisions again for other writes. */
-static bool is_new(const struct lease_op *op)
+/* Returns true if the keys changed. The highest revision is not enough: a deleted key has none, and
+ * a store that was restored from a backup reuses revisions for other writes. */
+static bool have_etcd_keys_changed(const struct lease_op *op)
 {
     const struct lease_memory *memory = op->memory;
 
@@ -192,220 +188,224 @@ static bool is_new(const struct lease_op *op)
            memory->seen_hash != op->view.keys_hash;
 }
 
-static enum lease_next watch_heard(struct lease_op *op)
+static enum lease_next handle_etcd_watch_reply(struct lease_op *op)
 {
     struct store_snapshot *snapshot = &op->view.snapshot;
     struct lease_memory *memory = op->memory;
 
-    if (op->seen > 0 && !is_new(op)) {
+    if (op->seen > 0 && !have_etcd_keys_changed(op)) {
         return LEASE_WAIT;
     }
     if (op->stage == LEASE_STAGE_CHECK) {
-        return go(op, LEASE_STAGE_ALL);
+        return set_lease_operation_state(op, LEASE_STAGE_ALL);
     }
     memory->seen_revision = snapshot->revision;
     memory->seen_hash = op->view.keys_hash;
     memcpy(memory->seen_lease, op->view.member_lease, sizeof memory->seen_lease);
-    /* Before the first renewal of a run: the lease that it will take up. */
-    snapshot->mine = memory->known ? memory->lease != 0 && op->view.baton_lease == memory->lease
-                                   : may_take_up(op->site, op->view.baton_lease) &&
+    /* Before the first renewal, the lease that this daemon is going to reuse counts as its own. */
+    snapshot->mine = memory->known ? memory->lease != 0 && op->view.owner_lease == memory->lease
+                                   : can_reuse_lease(op->site, op->view.owner_lease) &&
                                          strcmp(op->view.owner, op->site->self) == 0;
-    return lease_end(
+    return lease_finish_operation(
         &op->end, WORLD_OK, "revision %" PRId64 "%s%s", snapshot->revision,
-        op->view.snapshot.left_out[0] != 0 ? "; left out: " : "", op->view.snapshot.left_out);
+        op->view.snapshot.left_out[0] != 0 ? "; unreadable: " : "", op->view.snapshot.left_out);
 }
 
-/* ---- Grants ---------------------------------------------------------------------------------- */
-
-/* Baton, epoch and leases allow the grant, so it was the configuration that refused it. */
-static enum lease_next judge_agreement(struct lease_op *op, const char *what)
+/* Handles an ownership change that etcd rejected only because the peers' configurations differ. */
+static enum lease_next handle_configuration_mismatch(struct lease_op *op, const char *what)
 {
     if (op->agreement.state == LEASE_UNREAD ||
         (op->agreement.state == LEASE_AGREEABLE && op->tries < 3)) {
-        return again(op, LEASE_STAGE_OFFER);
+        return retry_lease_operation(op, LEASE_STAGE_OFFER);
     }
-    return lease_end(
+    return lease_finish_operation(
         &op->end, WORLD_FAIL, "%s: %s", what,
-        op->op == WORLD_LEASE_PASS ? "that server does not have the agreed configuration"
+        op->op == WORLD_LEASE_PASS
+            ? "the target server's configuration differs from the one agreed in etcd"
         : op->agreement.state == LEASE_DIFFERENT
             ? op->agreement.difference
-            : "the baton of the group's old name is still held");
+            : "the group was renamed, and etcd still has an owner under its old name");
 }
 
-static enum lease_next offer_heard(struct lease_op *op, const struct kv_answer *answer)
+static enum lease_next handle_config_proposal_reply(
+    struct lease_op *op, const struct kv_answer *answer)
 {
-    agreement_read(op, answer);
+    agreement_compare_peer_configs(op, answer);
     if (op->op == WORLD_LEASE_STRIKE_OUT && !op->agreement.target_listed) {
-        return lease_end(
+        return lease_finish_operation(
             &op->end, WORLD_FAIL, "%s is not on the agreed list of servers", op->target);
     }
-    return go(op, LEASE_STAGE_CHANGE);
+    return set_lease_operation_state(op, LEASE_STAGE_CHANGE);
 }
 
-static enum lease_next acquire_heard(struct lease_op *op)
+static enum lease_next handle_ownership_acquire_reply(struct lease_op *op)
 {
     if (op->view.done) {
-        return lease_end(&op->end, WORLD_OK, "taken with epoch %" PRId64, op->epoch);
+        return lease_finish_operation(
+            &op->end, WORLD_OK, "ownership acquired with epoch %" PRId64, op->epoch);
     }
-    if (baton_is_ours(op) && op->view.snapshot.epoch == op->epoch) {
-        return lease_end(&op->end, WORLD_OK, "taken with epoch %" PRId64 " already", op->epoch);
+    if (is_owned_by_our_lease(op) && op->view.snapshot.epoch == op->epoch) {
+        return lease_finish_operation(
+            &op->end, WORLD_OK, "ownership acquired with epoch %" PRId64 " already", op->epoch);
     }
-    if (baton_is_free(&op->view) && op->view.snapshot.epoch == op->epoch - 1) {
-        return judge_agreement(op, "not taken");
+    if (has_no_owner(&op->view) && op->view.snapshot.epoch == op->epoch - 1) {
+        return handle_configuration_mismatch(op, "ownership not acquired");
     }
-    return end_with_owner(op, WORLD_FAIL, "not taken");
+    return finish_with_message_naming_owner(op, WORLD_FAIL, "ownership not acquired");
 }
 
-/* Whether it was passed, can be, or can't. What isn't ours any more may have been passed by an
- * earlier copy of this, and may have moved on since: then nobody can tell. */
-static enum lease_next pass_judge(struct lease_op *op)
+/* Determines whether a transfer has happened, can be tried or is impossible. If this node is no
+ * longer the owner, a duplicate of this call may have made the transfer, and ownership may have
+ * moved again; the outcome is then unknown. */
+static enum lease_next handle_ownership_transfer_reply(struct lease_op *op)
 {
     const struct lease_view *view = &op->view;
     const char *to = op->target;
 
+    if (view->done) {
+        return lease_finish_operation(
+            &op->end, WORLD_OK, "ownership transferred to %s with epoch %" PRId64, to, op->epoch);
+    }
     if (strcmp(view->owner, to) == 0 && view->snapshot.passed &&
         view->snapshot.epoch == op->epoch) {
-        return lease_end(
-            &op->end, WORLD_OK, "passed to %s with epoch %" PRId64 " already", to, op->epoch);
+        return lease_finish_operation(
+            &op->end, WORLD_OK, "ownership transferred to %s with epoch %" PRId64 " already", to,
+            op->epoch);
     }
-    if (!baton_is_ours(op) || view->snapshot.epoch != op->epoch - 1) {
-        return end_with_owner(
-            op, view->snapshot.epoch >= op->epoch ? WORLD_UNKNOWN : WORLD_FAIL, "not passed");
+    if (!is_owned_by_our_lease(op) || view->snapshot.epoch != op->epoch - 1) {
+        return finish_with_message_naming_owner(
+            op, view->snapshot.epoch >= op->epoch ? WORLD_UNKNOWN : WORLD_FAIL,
+            "ownership not transferred");
     }
     if (op->stage != LEASE_STAGE_ALL && op->to_lease == view->member_lease[op->to] &&
         op->to_lease != 0) {
-        return judge_agreement(op, "not passed");
+        return handle_configuration_mismatch(op, "ownership not transferred");
     }
     op->to_lease = view->member_lease[op->to];
     if (op->to_lease == 0) {
-        return lease_end(
+        return lease_finish_operation(
             &op->end, WORLD_FAIL,
-            "not passed: the Baton of %s has no live lease; does it run there?", to);
+            "ownership not transferred: %s has no live lease; is batond running there?", to);
     }
-    return again(op, LEASE_STAGE_CHANGE);
+    return retry_lease_operation(op, LEASE_STAGE_CHANGE);
 }
 
-static enum lease_next pass_heard(struct lease_op *op)
+static enum lease_next handle_ownership_release_reply(struct lease_op *op)
 {
     if (op->view.done) {
-        return lease_end(
-            &op->end, WORLD_OK, "passed to %s with epoch %" PRId64, op->target, op->epoch);
+        return lease_finish_operation(
+            &op->end, WORLD_OK, "ownership released with epoch %" PRId64, op->epoch);
     }
-    return pass_judge(op);
+    if (has_no_owner(&op->view) && op->view.snapshot.epoch == op->epoch) {
+        return lease_finish_operation(
+            &op->end, WORLD_OK, "ownership was already released, epoch %" PRId64, op->epoch);
+    }
+    return finish_with_message_naming_owner(op, WORLD_FAIL, "ownership not released");
 }
 
-static enum lease_next release_heard(struct lease_op *op)
-{
-    if (op->view.done) {
-        return lease_end(&op->end, WORLD_OK, "released with epoch %" PRId64, op->epoch);
-    }
-    if (baton_is_free(&op->view) && op->view.snapshot.epoch == op->epoch) {
-        return lease_end(&op->end, WORLD_OK, "nobody has it any more, epoch %" PRId64, op->epoch);
-    }
-    return end_with_owner(op, WORLD_FAIL, "not released");
-}
-
-/* ---- Member, pause, forwarded command, answer ------------------------------------------------ */
-
-static enum lease_next publish_heard(struct lease_op *op, const struct kv_answer *answer)
+static enum lease_next handle_node_state_write_reply(
+    struct lease_op *op, const struct kv_answer *answer)
 {
     int self = names_find(NODES_OF(op->site), op->site->self);
 
     if (op->stage == LEASE_STAGE_CHANGE && op->view.done) {
         op->memory->member_revision = op->view.snapshot.revision;
-        agreement_read(op, answer);
+        agreement_compare_peer_configs(op, answer);
         if (op->agreement.state == LEASE_AGREEABLE) {
-            return go(op, LEASE_STAGE_AGREE); /* if that is overtaken, the next one tries again */
+            return set_lease_operation_state(
+                op, LEASE_STAGE_AGREE); /* on conflict, the next state write retries this */
         }
     }
     if (op->stage == LEASE_STAGE_AGREE || op->view.done) {
-        return lease_end(
+        return lease_finish_operation(
             &op->end, WORLD_OK, "published at revision %" PRId64, op->memory->member_revision);
     }
     op->memory->member_revision = self != GROUP_NOBODY ? op->view.member_revision[self] : 0;
-    return again(op, LEASE_STAGE_CHANGE);
+    return retry_lease_operation(op, LEASE_STAGE_CHANGE);
 }
 
-static enum lease_next verify_heard(struct lease_op *op, const struct kv_answer *answer)
+static enum lease_next handle_node_state_verify_reply(
+    struct lease_op *op, const struct kv_answer *answer)
 {
     if (op->stage == LEASE_STAGE_TRY) {
-        return go(op, LEASE_STAGE_CHANGE);
+        return set_lease_operation_state(op, LEASE_STAGE_CHANGE);
     }
     if (op->stage == LEASE_STAGE_CHANGE && !op->view.done) {
-        return lease_end(&op->end, WORLD_FAIL, "the store does not have what was published last");
+        return lease_finish_operation(
+            &op->end, WORLD_FAIL, "etcd no longer has the state that this node published");
     }
     if (op->stage == LEASE_STAGE_CHANGE) {
-        agreement_read(op, answer);
+        agreement_compare_peer_configs(op, answer);
         if (op->agreement.state == LEASE_AGREEABLE) {
-            return go(op, LEASE_STAGE_AGREE);
+            return set_lease_operation_state(op, LEASE_STAGE_AGREE);
         }
     }
-    return lease_end(&op->end, WORLD_OK, "unchanged");
+    return lease_finish_operation(&op->end, WORLD_OK, "unchanged");
 }
 
-static enum lease_next pause_heard(struct lease_op *op)
+static enum lease_next handle_pause_reply(struct lease_op *op)
 {
     const struct store_snapshot *snapshot = &op->view.snapshot;
-    const struct kv_pause *pause = kv_as(op->value, KV_PAUSE);
+    const struct kv_pause *pause = kv_value_get_if_kind(op->value, KV_PAUSE);
 
     if (!op->view.done && (snapshot->epoch < op->epoch || snapshot->paused != pause->paused ||
                            (pause->paused && strcmp(snapshot->paused_why, pause->why) != 0))) {
-        return again(op, LEASE_STAGE_CHANGE);
+        return retry_lease_operation(op, LEASE_STAGE_CHANGE);
     }
-    return lease_end(&op->end, WORLD_OK, pause->paused ? "paused" : "not paused any more");
+    return lease_finish_operation(&op->end, WORLD_OK, pause->paused ? "paused" : "resumed");
 }
 
-static enum lease_next forwarded_heard(struct lease_op *op)
+static enum lease_next handle_command_forwarding_reply(struct lease_op *op)
 {
     const struct lease_view *view = &op->view;
 
     if (view->done || (view->snapshot.forwarded.id != 0 && view->forwarded_nonce == op->random)) {
         op->end.value = view->done ? view->snapshot.revision : view->forwarded_revision;
-        return lease_end(&op->end, WORLD_OK, "command %" PRId64, op->end.value);
+        return lease_finish_operation(&op->end, WORLD_OK, "command %" PRId64, op->end.value);
     }
     if (op->stage == LEASE_STAGE_ALL) {
         op->answer_revision = view->answer_revision;
     } else if (view->answer_revision != op->answer_revision) {
-        return lease_end(
+        return lease_finish_operation(
             &op->end, WORLD_UNKNOWN,
-            "a command was answered meanwhile, which may have been this one: \"%.200s\"; check its "
-            "result before you give it again",
+            "a command, possibly this one, was answered in the meantime: \"%.200s\"; check its "
+            "result before you repeat the command",
             view->snapshot.answer.text);
     }
-    return again(op, LEASE_STAGE_CHANGE);
+    return retry_lease_operation(op, LEASE_STAGE_CHANGE);
 }
 
-static enum lease_next answer_heard(struct lease_op *op)
+static enum lease_next handle_command_result_reply(struct lease_op *op)
 {
-    const struct lease_answer *there = &op->view.snapshot.answer,
-                              *ours = kv_as(op->value, KV_ANSWER);
+    const struct lease_answer *stored = &op->view.snapshot.answer,
+                              *ours = kv_value_get_if_kind(op->value, KV_ANSWER);
     int64_t id = ours->id;
 
-    /* A command that was accepted is refused afterwards if its move is cancelled. */
-    if (op->view.done || (there->id == id && (there->refused || !ours->refused))) {
-        return lease_end(&op->end, WORLD_OK, "answered command %" PRId64, id);
+    /* An accepted command can still be refused later, if its move is cancelled. */
+    if (op->view.done || (stored->id == id && (stored->refused || !ours->refused))) {
+        return lease_finish_operation(&op->end, WORLD_OK, "answered command %" PRId64, id);
     }
-    if (there->id > id) {
-        return lease_end(
-            &op->end, WORLD_FAIL, "command %" PRId64 " is past: %" PRId64 " is answered already",
-            id, there->id);
+    if (stored->id > id) {
+        return lease_finish_operation(
+            &op->end, WORLD_FAIL,
+            "command %" PRId64 " is obsolete: command %" PRId64 " is answered already", id,
+            stored->id);
     }
-    return again(op, LEASE_STAGE_LATE);
+    return retry_lease_operation(op, LEASE_STAGE_LATE);
 }
 
-/* ---- The dialogue ---------------------------------------------------------------------------- */
-
-static bool needs_lease(enum world_lease_op op)
+static bool operation_needs_lease(enum world_lease_op op)
 {
     return op == WORLD_LEASE_ACQUIRE || op == WORLD_LEASE_PASS || op == WORLD_LEASE_RELEASE ||
            op == WORLD_LEASE_PUBLISH || op == WORLD_LEASE_VERIFY || op == WORLD_LEASE_STRIKE_OUT;
 }
 
-/* What the operation puts; NULL: nothing of its own. */
-static struct kv_value *value_to_put(const struct lease_op *op, const struct world_request *request)
+/* Returns the value that a lease operation writes to etcd, or NULL if it has none. */
+static struct kv_value *build_etcd_value_to_write(
+    const struct lease_op *op, const struct world_request *request)
 {
     const char *why = request->u.lease.why != NULL ? request->u.lease.why : "";
-    struct kv_baton baton = {
+    struct kv_owner grant = {
         .epoch = op->epoch, .how = op->how, .passed = op->op == WORLD_LEASE_PASS};
     struct kv_pause pause = {.paused = request->u.lease.why != NULL};
     struct kv_command wanted = {.nonce = op->random};
@@ -413,9 +413,9 @@ static struct kv_value *value_to_put(const struct lease_op *op, const struct wor
     switch (op->op) {
     case WORLD_LEASE_ACQUIRE:
     case WORLD_LEASE_PASS:
-        text_copy(baton.owner, sizeof baton.owner, baton.passed ? op->target : op->site->self);
-        text_copy(baton.why, sizeof baton.why, why);
-        return kv_value_new(KV_BATON, &baton, sizeof baton);
+        text_copy(grant.owner, sizeof grant.owner, grant.passed ? op->target : op->site->self);
+        text_copy(grant.why, sizeof grant.why, why);
+        return kv_value_new(KV_OWNER, &grant, sizeof grant);
     case WORLD_LEASE_PUBLISH:
         return kv_value_new(KV_MEMBER, request->u.lease.member, sizeof(struct group_member));
     case WORLD_LEASE_PAUSE:
@@ -434,29 +434,33 @@ static struct kv_value *value_to_put(const struct lease_op *op, const struct wor
     }
 }
 
-static enum lease_next first_call(struct lease_op *op, const struct world_request *request)
+static enum lease_next choose_first_etcd_request(
+    struct lease_op *op, const struct world_request *request)
 {
     switch (op->op) {
     case WORLD_LEASE_RENEW:
-        return renew_begin(op);
-    case WORLD_LEASE_WATCH: /* What was read last need not be read again. */
+        return begin_renewal(op);
+    case WORLD_LEASE_WATCH: /* the revision that was read last need not be read again */
         op->stage = LEASE_STAGE_ALL;
-        return op->seen > 0 && op->seen == op->memory->seen_revision ? LEASE_WAIT : LEASE_ASK;
+        return op->seen > 0 && op->seen == op->memory->seen_revision ? LEASE_WAIT : LEASE_CALL;
     case WORLD_LEASE_PASS:
         if (op->to == GROUP_NOBODY) {
-            return lease_end(&op->end, WORLD_UNKNOWN, "no such node to pass it to");
+            return lease_finish_operation(
+                &op->end, WORLD_UNKNOWN, "can't transfer ownership: no such node");
         }
         op->to_lease = op->memory->seen_lease[op->to];
-        return go(op, op->to_lease != 0 ? LEASE_STAGE_CHANGE : LEASE_STAGE_ALL);
+        return set_lease_operation_state(
+            op, op->to_lease != 0 ? LEASE_STAGE_CHANGE : LEASE_STAGE_ALL);
     case WORLD_LEASE_VERIFY:
-        return go(op, request->u.lease.try_write ? LEASE_STAGE_TRY : LEASE_STAGE_CHANGE);
+        return set_lease_operation_state(
+            op, request->u.lease.try_write ? LEASE_STAGE_TRY : LEASE_STAGE_CHANGE);
     case WORLD_LEASE_STRIKE_OUT:
-        return go(op, LEASE_STAGE_OFFER);
+        return set_lease_operation_state(op, LEASE_STAGE_OFFER);
     case WORLD_LEASE_PAUSE:
     case WORLD_LEASE_FORWARD:
-        return go(op, LEASE_STAGE_ALL);
+        return set_lease_operation_state(op, LEASE_STAGE_ALL);
     default:
-        return go(op, LEASE_STAGE_CHANGE);
+        return set_lease_operation_state(op, LEASE_STAGE_CHANGE);
     }
 }
 
@@ -476,102 +480,89 @@ enum lease_next lease_op_begin(
     text_copy(
         op->target, sizeof op->target, request->u.lease.to != NULL ? request->u.lease.to : "");
     if (op->op == WORLD_LEASE_RENEW || op->op == WORLD_LEASE_FORWARD) {
-        op->random = new_lease_number(site, world->ops->random(world));
+        op->random = make_lease_id(site, world->ops->random(world));
     }
-    op->value = value_to_put(op, request);
-    if (needs_lease(op->op) && op->lease == 0) {
-        return lease_end(&op->end, WORLD_UNKNOWN, "this Baton has no lease in the store yet");
+    op->value = build_etcd_value_to_write(op, request);
+    if (operation_needs_lease(op->op) && op->lease == 0) {
+        return lease_finish_operation(
+            &op->end, WORLD_UNKNOWN, "this node has no lease in etcd yet");
     }
-    return first_call(op, request);
+    return choose_first_etcd_request(op, request);
 }
 
-struct kv_call *lease_op_ask(const struct lease_op *op)
-{
-    switch (op->stage) {
-    case LEASE_STAGE_ALL:
-    case LEASE_STAGE_CHECK:
-        return transaction_all(op->site, op->stage == LEASE_STAGE_CHECK);
-    case LEASE_STAGE_PROOF:
-        return transaction_proof(op->site);
-    case LEASE_STAGE_TRY:
-        return transaction_try_write(op->site);
-    case LEASE_STAGE_KEEP:
-        return transaction_lease(KV_KEEP_ALIVE, op->lease, 0);
-    case LEASE_STAGE_GRANT:
-        return transaction_lease(KV_GRANT, (int64_t)op->random, op->ttl_ms);
-    default:
-        return transaction_for_operation(op);
-    }
-}
-
-static enum lease_next heard(struct lease_op *op, const struct kv_answer *answer)
+static enum lease_next dispatch_etcd_reply(struct lease_op *op, const struct kv_answer *answer)
 {
     switch (op->op) {
     case WORLD_LEASE_RENEW:
-        return renew_heard(op, answer);
+        return handle_renew_reply(op, answer);
     case WORLD_LEASE_WATCH:
-        return watch_heard(op);
+        return handle_etcd_watch_reply(op);
     case WORLD_LEASE_ACQUIRE:
-        return acquire_heard(op);
+        return handle_ownership_acquire_reply(op);
     case WORLD_LEASE_PASS:
-        return pass_heard(op);
+        return handle_ownership_transfer_reply(op);
     case WORLD_LEASE_RELEASE:
-        return release_heard(op);
+        return handle_ownership_release_reply(op);
     case WORLD_LEASE_PUBLISH:
-        return publish_heard(op, answer);
+        return handle_node_state_write_reply(op, answer);
     case WORLD_LEASE_VERIFY:
-        return verify_heard(op, answer);
+        return handle_node_state_verify_reply(op, answer);
     case WORLD_LEASE_STRIKE_OUT:
-        return op->view.done ? lease_end(&op->end, WORLD_OK, "%s is struck out", op->target)
-                             : lease_end(&op->end, WORLD_FAIL, "the Baton of %s runs", op->target);
+        return op->view.done
+                   ? lease_finish_operation(
+                         &op->end, WORLD_OK, "%s is marked as permanently removed", op->target)
+                   : lease_finish_operation(
+                         &op->end, WORLD_FAIL, "batond is still running on %s", op->target);
     case WORLD_LEASE_PAUSE:
-        return pause_heard(op);
+        return handle_pause_reply(op);
     case WORLD_LEASE_FORWARD:
-        return forwarded_heard(op);
+        return handle_command_forwarding_reply(op);
     default:
-        return answer_heard(op);
+        return handle_command_result_reply(op);
     }
 }
 
-/* A lease that was to get a key is gone. */
-static enum lease_next lease_missing(struct lease_op *op)
+/* Ends an operation that tried to bind a key to an expired lease. */
+static enum lease_next finish_with_lease_expired(struct lease_op *op)
 {
     if (op->op == WORLD_LEASE_RENEW) {
-        return lease_end(&op->end, WORLD_UNKNOWN, "the new lease was gone at once");
+        return lease_finish_operation(&op->end, WORLD_UNKNOWN, "the new lease expired immediately");
     }
-    return lease_end(
-        &op->end, WORLD_FAIL, "the lease of %s is gone",
-        op->op == WORLD_LEASE_PASS && op->stage != LEASE_STAGE_OFFER ? op->target : "this Baton");
+    return lease_finish_operation(
+        &op->end, WORLD_FAIL, "the lease of %s has expired",
+        op->op == WORLD_LEASE_PASS && op->stage != LEASE_STAGE_OFFER ? op->target : "this node");
 }
 
-enum lease_next lease_op_hear(struct lease_op *op, const struct kv_answer *answer)
+enum lease_next lease_op_handle_reply(struct lease_op *op, const struct kv_answer *answer)
 {
     if (op->stage != LEASE_STAGE_KEEP && op->stage != LEASE_STAGE_GRANT) {
         if (answer->no_lease) {
-            return lease_missing(op);
+            return finish_with_lease_expired(op);
         }
-        lease_view_read(
+        lease_view_parse_etcd_keys(
             op->site, answer, op->stage != LEASE_STAGE_CHECK && op->stage != LEASE_STAGE_PROOF,
             &op->view);
     }
-    return op->stage == LEASE_STAGE_OFFER ? offer_heard(op, answer) : heard(op, answer);
+    return op->stage == LEASE_STAGE_OFFER ? handle_config_proposal_reply(op, answer)
+                                          : dispatch_etcd_reply(op, answer);
 }
 
-enum lease_next lease_op_waited(struct lease_op *op, bool news)
+enum lease_next lease_op_continue_etcd_watch(struct lease_op *op, bool changed)
 {
-    return go(op, news ? LEASE_STAGE_ALL : LEASE_STAGE_CHECK);
+    return set_lease_operation_state(op, changed ? LEASE_STAGE_ALL : LEASE_STAGE_CHECK);
 }
 
-void lease_op_late(struct lease_op *op)
+void lease_op_fail_if_lease_not_replaced(struct lease_op *op)
 {
     if (op->op == WORLD_LEASE_RENEW && op->memory->gone) {
         op->memory->gone = false;
-        lease_end(&op->end, WORLD_FAIL, "the lease is gone, and a new one could not be made yet");
+        lease_finish_operation(
+            &op->end, WORLD_FAIL, "the lease has expired, and a new one could not be created yet");
     }
 }
 
 void lease_op_fini(struct lease_op *op)
 {
-    kv_value_drop(op->value);
+    kv_value_unref(op->value);
     agreement_fini(&op->agreement);
 }

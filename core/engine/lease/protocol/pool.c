@@ -1,5 +1,5 @@
-/* Controllers that share groups: an operation, call by call. Each can be sent twice, and arrive
- * late: a transaction names the revision of what it changes. */
+/* The state machines of a controller pool's etcd operations. Requests may be duplicated or delayed,
+ * so each transaction checks the revision of the key that it changes. */
 #include "base/memory.h"
 #include "base/text.h"
 #include "internal.h"
@@ -11,15 +11,14 @@
 #define CONTROLLERS "pool/controller/"
 #define GROUPS      "pool/group/"
 
-static enum lease_next go(struct pool_op *op, enum pool_stage stage)
+static enum lease_next set_etcd_operation_state(struct pool_op *op, enum pool_stage stage)
 {
     op->stage = stage;
-    return LEASE_ASK;
+    return LEASE_CALL;
 }
 
-/* ---- What is asked ------------------------------------------------------------------------- */
-
-static struct kv_call *with_read(const struct pool_op *op, struct kv_call *call, enum kv_op read)
+static struct kv_call *add_read_of_controllers_or_group(
+    const struct pool_op *op, struct kv_call *call, enum kv_op read)
 {
     if (op->op == WORLD_POOL_RENEW) {
         kv_add(call, read, 0, NULL, CONTROLLERS);
@@ -29,8 +28,8 @@ static struct kv_call *with_read(const struct pool_op *op, struct kv_call *call,
     return call;
 }
 
-/* If a condition does not hold, it reads what is there. */
-static struct kv_call *pool_transaction(const struct pool_op *op)
+/* Builds the operation's etcd transaction, which reads the current keys if a condition fails. */
+static struct kv_call *build_controller_pool_transaction(const struct pool_op *op)
 {
     struct kv_call *call = kv_call_new(KV_TRANSACTION);
 
@@ -38,218 +37,208 @@ static struct kv_call *pool_transaction(const struct pool_op *op)
         kv_add(
             call, op->stage == POOL_STAGE_JOIN ? KV_IF_ABSENT : KV_IF_LEASE,
             op->stage == POOL_STAGE_JOIN ? 0 : op->lease, NULL, CONTROLLERS, op->self);
-        kv_add(call, KV_PUT, op->lease, kv_text(op->text), CONTROLLERS, op->self);
-        return with_read(op, call, KV_ELSE_GET_ALL);
+        kv_add(call, KV_PUT, op->lease, kv_value_from_text(op->text), CONTROLLERS, op->self);
+        return add_read_of_controllers_or_group(op, call, KV_ELSE_GET_ALL);
     }
     kv_add(
-        call, op->op == WORLD_POOL_TAKE ? KV_IF_ABSENT : KV_IF_LEASE, op->lease, NULL, GROUPS,
-        op->group, "/has");
-    kv_add(call, KV_IF_REVISION, op->seen, NULL, GROUPS, op->group, "/kept");
-    if (op->op == WORLD_POOL_TAKE) {
-        kv_add(call, KV_PUT, op->lease, kv_text(op->self), GROUPS, op->group, "/has");
-    } else if (op->op == WORLD_POOL_KEEP) {
-        kv_add(call, KV_PUT, 0, kv_text(op->text), GROUPS, op->group, "/kept");
+        call, op->op == WORLD_POOL_ACQUIRE ? KV_IF_ABSENT : KV_IF_LEASE, op->lease, NULL, GROUPS,
+        op->group, "/controller");
+    kv_add(call, KV_IF_REVISION, op->seen, NULL, GROUPS, op->group, "/state");
+    if (op->op == WORLD_POOL_ACQUIRE) {
+        kv_add(
+            call, KV_PUT, op->lease, kv_value_from_text(op->self), GROUPS, op->group,
+            "/controller");
+    } else if (op->op == WORLD_POOL_SAVE) {
+        kv_add(call, KV_PUT, 0, kv_value_from_text(op->text), GROUPS, op->group, "/state");
     } else {
-        kv_add(call, KV_DELETE, 0, NULL, GROUPS, op->group, "/has");
+        kv_add(call, KV_DELETE, 0, NULL, GROUPS, op->group, "/controller");
     }
-    return with_read(op, call, KV_ELSE_GET_ALL);
+    return add_read_of_controllers_or_group(op, call, KV_ELSE_GET_ALL);
 }
 
-struct kv_call *pool_op_ask(const struct pool_op *op)
+struct kv_call *pool_op_build_etcd_request(const struct pool_op *op)
 {
     switch (op->stage) {
-    case POOL_STAGE_LOOK:
+    case POOL_STAGE_READ:
     case POOL_STAGE_PROOF:
-        return with_read(op, kv_call_new(KV_READ), KV_GET_ALL);
+        return add_read_of_controllers_or_group(op, kv_call_new(KV_READ), KV_GET_ALL);
     case POOL_STAGE_GRANT:
-        return transaction_lease(KV_GRANT, op->lease, op->ttl_ms);
+        return transaction_new_etcd_lease_request(KV_GRANT, op->lease, op->ttl_ms);
     case POOL_STAGE_ALIVE:
-        return transaction_lease(KV_KEEP_ALIVE, op->lease, 0);
+        return transaction_new_etcd_lease_request(KV_KEEP_ALIVE, op->lease, 0);
     case POOL_STAGE_REVOKE:
-        return transaction_lease(KV_REVOKE, op->lease, 0);
+        return transaction_new_etcd_lease_request(KV_REVOKE, op->lease, 0);
     default:
-        return pool_transaction(op);
+        return build_controller_pool_transaction(op);
     }
 }
 
-/* ---- What is there ------------------------------------------------------------------------- */
-
-struct there { /* its texts are in the answer */
+struct keys { /* the controller pool's parsed etcd keys; the strings point into `answer` */
     const struct kv_answer *answer;
-    const char *has;  /* the name of who has the group; NULL: nobody */
-    const char *kept; /* NULL: nothing */
-    const char *sum;  /* of our groups, as the other controllers see it; NULL: we are not there */
-    int64_t lease;    /* of who has it, or of our own name among the controllers; 0: none */
-    int64_t kept_revision;
+    const char *controller;  /* name of the controller that has the group; NULL: none */
+    const char *saved;       /* the group's saved state; NULL: none */
+    const char *groups_hash; /* stored hash of this controller's groups; NULL: not registered */
+    int64_t lease;           /* lease of the group's controller, or of our registration; 0: none */
+    int64_t saved_revision;
 };
 
-static const char *last_part(const struct kv_pair *pair)
+static const char *key_basename(const struct kv_pair *pair)
 {
     const char *slash = strrchr(pair->key, '/');
 
     return slash != NULL ? slash + 1 : pair->key;
 }
 
-static struct there there_of(const struct pool_op *op, const struct kv_answer *answer)
+static struct keys parse_controller_pool_keys(
+    const struct pool_op *op, const struct kv_answer *answer)
 {
-    struct there there = {.answer = answer};
+    struct keys keys = {.answer = answer};
 
     for (int i = 0; i < answer->n_pairs; i++) {
         const struct kv_pair *pair = answer->pair[i];
 
         if (op->op == WORLD_POOL_RENEW) {
-            if (strcmp(last_part(pair), op->self) == 0) {
-                there.lease = pair->lease;
-                there.sum = pair->value->bytes;
+            if (strcmp(key_basename(pair), op->self) == 0) {
+                keys.lease = pair->lease;
+                keys.groups_hash = pair->value->bytes;
             }
-        } else if (strcmp(last_part(pair), "has") == 0) {
-            there.lease = pair->lease;
-            there.has = pair->value->bytes;
-        } else if (strcmp(last_part(pair), "kept") == 0) {
-            there.kept_revision = pair->revision;
-            there.kept = pair->value->bytes;
+        } else if (strcmp(key_basename(pair), "controller") == 0) {
+            keys.lease = pair->lease;
+            keys.controller = pair->value->bytes;
+        } else if (strcmp(key_basename(pair), "state") == 0) {
+            keys.saved_revision = pair->revision;
+            keys.saved = pair->value->bytes;
         }
     }
-    return there;
+    return keys;
 }
 
-static void append_text(char **text, const char *more)
+static void append_to_heap_string(char **text, const char *more)
 {
-    size_t len = *text != NULL ? strlen(*text) : 0, size = strlen(more) + 1;
+    size_t len = *text != NULL ? strlen(*text) : 0, size = more != NULL ? strlen(more) + 1 : 1;
 
     *text = memory_resize(*text, len + size);
-    memcpy(*text + len, more, size);
+    memcpy(*text + len, more != NULL ? more : "", size);
 }
 
-static void set_out(struct pool_op *op, const char *text)
-{
-    memory_free(op->out);
-    op->out = NULL;
-    append_text(&op->out, text != NULL ? text : "");
-}
-
-/* ---- The lease, and who is there ----------------------------------------------------------- */
-
-static enum lease_next name_is_taken(struct pool_op *op)
+static enum lease_next fail_controller_name_in_use(struct pool_op *op)
 {
     op->memory->lease = 0;
-    return lease_end(
+    return lease_finish_operation(
         &op->end, WORLD_FAIL,
-        "there is a controller %s already: if that is this one's last run, wait a moment; "
-        "otherwise set self=\"NAME\" in <controllers>",
+        "a controller named %s is already registered: if that is this controller's previous run, "
+        "wait a moment; otherwise set self=\"NAME\" in <controllers>",
         op->self);
 }
 
-static enum lease_next lease_is_gone(struct pool_op *op)
+static enum lease_next fail_controller_lease_lost(struct pool_op *op)
 {
     op->memory->lease = 0;
-    return lease_end(
-        &op->end, WORLD_FAIL, "the lease of %s is gone, and with it its groups", op->self);
+    return lease_finish_operation(
+        &op->end, WORLD_FAIL, "the lease of %s has expired, so it has lost its groups", op->self);
 }
 
-/* Whoever renewed the lease was leading only if a majority says so now. */
-static enum lease_next proven(struct pool_op *op, const struct there *there)
+/* Confirms a renewal by a quorum read: the same Raft term proves that the leader made it. */
+static enum lease_next confirm_controller_lease_renewal(struct pool_op *op, const struct keys *keys)
 {
-    if (there->answer->term != op->term) {
+    if (keys->answer->term != op->term) {
         return ++op->tries < LEASE_TRIES_MAX
-                   ? go(op, POOL_STAGE_ALIVE)
-                   : lease_end(&op->end, WORLD_UNKNOWN, "the store keeps changing its leader");
+                   ? set_etcd_operation_state(op, POOL_STAGE_ALIVE)
+                   : lease_finish_operation(
+                         &op->end, WORLD_UNKNOWN, "etcd keeps changing its leader");
     }
-    if (there->lease != op->lease) {
-        return lease_is_gone(op);
+    if (keys->lease != op->lease) {
+        return fail_controller_lease_lost(op);
     }
-    if (there->sum != NULL && strcmp(there->sum, op->text) != 0 && op->tries++ == 0) {
-        return go(op, POOL_STAGE_UPDATE);
+    if (keys->groups_hash != NULL && strcmp(keys->groups_hash, op->text) != 0 && op->tries++ == 0) {
+        return set_etcd_operation_state(op, POOL_STAGE_UPDATE);
     }
-    for (int i = 0; i < there->answer->n_pairs; i++) {
-        append_text(&op->out, last_part(there->answer->pair[i]));
-        append_text(&op->out, " ");
-        append_text(&op->out, there->answer->pair[i]->value->bytes);
-        append_text(&op->out, "\n");
+    for (int i = 0; i < keys->answer->n_pairs; i++) {
+        append_to_heap_string(&op->out, key_basename(keys->answer->pair[i]));
+        append_to_heap_string(&op->out, " ");
+        append_to_heap_string(&op->out, keys->answer->pair[i]->value->bytes);
+        append_to_heap_string(&op->out, "\n");
     }
-    return lease_end(&op->end, WORLD_OK, "lease %" PRIx64 " renewed", (uint64_t)op->lease);
+    return lease_finish_operation(
+        &op->end, WORLD_OK, "lease %" PRIx64 " renewed", (uint64_t)op->lease);
 }
 
-static enum lease_next renew_heard(struct pool_op *op, const struct there *there)
+static enum lease_next handle_controller_lease_reply(struct pool_op *op, const struct keys *keys)
 {
     switch (op->stage) {
-    case POOL_STAGE_LOOK:
-        return there->lease != 0 ? name_is_taken(op) : go(op, POOL_STAGE_GRANT);
+    case POOL_STAGE_READ:
+        return keys->lease != 0 ? fail_controller_name_in_use(op)
+                                : set_etcd_operation_state(op, POOL_STAGE_GRANT);
     case POOL_STAGE_GRANT:
-        return go(op, POOL_STAGE_JOIN);
+        return set_etcd_operation_state(op, POOL_STAGE_JOIN);
     case POOL_STAGE_JOIN:
-        if (!there->answer->done && there->lease != op->lease) {
-            return name_is_taken(op);
+        if (!keys->answer->done && keys->lease != op->lease) {
+            return fail_controller_name_in_use(op);
         }
         op->memory->lease = op->lease;
-        return go(op, POOL_STAGE_ALIVE);
+        return set_etcd_operation_state(op, POOL_STAGE_ALIVE);
     case POOL_STAGE_UPDATE:
-        return go(op, POOL_STAGE_PROOF);
+        return set_etcd_operation_state(op, POOL_STAGE_PROOF);
     case POOL_STAGE_PROOF:
-        return proven(op, there);
+        return confirm_controller_lease_renewal(op, keys);
     default:
-        op->term = there->answer->term;
-        return there->answer->ttl_s > 0 ? go(op, POOL_STAGE_PROOF) : lease_is_gone(op);
+        op->term = keys->answer->term;
+        return keys->answer->ttl_s > 0 ? set_etcd_operation_state(op, POOL_STAGE_PROOF)
+                                       : fail_controller_lease_lost(op);
     }
 }
 
-/* ---- A group ------------------------------------------------------------------------------- */
-
-static enum lease_next is_ours(struct pool_op *op, const struct there *there)
+static enum lease_next handle_group_acquire_reply(struct pool_op *op, const struct keys *keys)
 {
-    set_out(op, there->kept);
-    op->end.value = there->kept_revision;
-    return lease_end(&op->end, WORLD_OK, "taken");
-}
-
-static enum lease_next take_heard(struct pool_op *op, const struct there *there)
-{
-    if (there->answer->done) {
-        return lease_end(
-            &op->end, WORLD_OK, "taken"); /* `out` and `value` are what was seen before */
+    if (keys->answer->done) {
+        return lease_finish_operation(
+            &op->end, WORLD_OK, "taken"); /* the preceding read has set the group's saved state */
     }
-    if (there->has != NULL && there->lease == op->lease) {
-        return is_ours(op, there);
+    if (keys->controller != NULL && keys->lease == op->lease) {
+        memory_replace_string(&op->out, keys->saved != NULL ? keys->saved : "");
+        op->end.value = keys->saved_revision;
+        return lease_finish_operation(&op->end, WORLD_OK, "taken");
     }
-    if (there->has != NULL) {
-        set_out(op, there->has);
-        return lease_end(&op->end, WORLD_FAIL, "%s has it", op->out);
+    if (keys->controller != NULL) {
+        memory_replace_string(&op->out, keys->controller);
+        return lease_finish_operation(
+            &op->end, WORLD_FAIL, "controller %s controls the group", op->out);
     }
     if (++op->tries > LEASE_TRIES_MAX) {
-        return lease_end(
-            &op->end, WORLD_UNKNOWN, "lost against other transactions %d times", LEASE_TRIES_MAX);
+        return lease_finish_operation(
+            &op->end, WORLD_UNKNOWN, "the etcd transaction conflicted with others %d times",
+            LEASE_TRIES_MAX);
     }
-    set_out(op, there->kept);
-    op->end.value = op->seen = there->kept_revision;
-    return go(op, POOL_STAGE_CHANGE);
+    memory_replace_string(&op->out, keys->saved != NULL ? keys->saved : "");
+    op->end.value = op->seen = keys->saved_revision;
+    return set_etcd_operation_state(op, POOL_STAGE_CHANGE);
 }
 
-static enum lease_next change_heard(struct pool_op *op, const struct there *there)
+static enum lease_next handle_group_save_or_release_reply(
+    struct pool_op *op, const struct keys *keys)
 {
-    bool ours = there->has != NULL && there->lease == op->lease;
+    bool ours = keys->controller != NULL && keys->lease == op->lease;
 
-    if (there->answer->done) {
-        op->end.value = there->answer->revision;
-        return lease_end(&op->end, WORLD_OK, "done");
+    if (keys->answer->done) {
+        op->end.value = keys->answer->revision;
+        return lease_finish_operation(&op->end, WORLD_OK, "done");
     }
-    if (op->op == WORLD_POOL_GIVE && !ours) {
-        return lease_end(&op->end, WORLD_OK, "it was already handed over");
+    if (op->op == WORLD_POOL_RELEASE && !ours) {
+        return lease_finish_operation(&op->end, WORLD_OK, "the group was already released");
     }
-    if (ours && op->op == WORLD_POOL_KEEP && there->kept != NULL &&
-        strcmp(there->kept, op->text) == 0) { /* a copy of this very call */
-        op->end.value = there->kept_revision;
-        return lease_end(&op->end, WORLD_OK, "done");
+    if (ours && op->op == WORLD_POOL_SAVE && keys->saved != NULL &&
+        strcmp(keys->saved, op->text) == 0) { /* a duplicate of this request wrote it */
+        op->end.value = keys->saved_revision;
+        return lease_finish_operation(&op->end, WORLD_OK, "done");
     }
-    return lease_end(
-        &op->end, WORLD_FAIL, "%s has the group now",
-        ours                 ? "another run of this controller"
-        : there->has != NULL ? there->has
-                             : "nobody");
+    return lease_finish_operation(
+        &op->end, WORLD_FAIL, "%s controls the group now",
+        ours                       ? "another batond process with this controller's name"
+        : keys->controller != NULL ? keys->controller
+                                   : "nobody");
 }
 
-/* ---- The calls ----------------------------------------------------------------------------- */
-
-enum lease_next pool_op_begin(
+enum lease_next pool_begin_etcd_operation(
     struct pool_op *op, const struct lease_site *site, struct lease_memory *memory,
     const struct world_request *request, struct world *world)
 {
@@ -260,42 +249,43 @@ enum lease_next pool_op_begin(
     op->ttl_ms = request->u.pool.ttl_ms;
     op->seen = request->u.pool.seen;
     op->lease = memory->lease;
-    append_text(&op->text, request->u.pool.text != NULL ? request->u.pool.text : "");
+    append_to_heap_string(&op->text, request->u.pool.text);
     if (op->op == WORLD_POOL_RENEW && op->lease == 0) {
-        op->lease = (int64_t)(world->ops->random(world) >> 1) | 1; /* above 0 */
-        return go(op, POOL_STAGE_LOOK);
+        op->lease = (int64_t)(world->ops->random(world) >> 1) | 1; /* lease ids must be positive */
+        return set_etcd_operation_state(op, POOL_STAGE_READ);
     }
     if (op->op == WORLD_POOL_RENEW) {
-        return go(op, POOL_STAGE_ALIVE);
+        return set_etcd_operation_state(op, POOL_STAGE_ALIVE);
     }
     if (op->lease == 0) {
-        return lease_end(
+        return lease_finish_operation(
             &op->end, op->op == WORLD_POOL_END ? WORLD_OK : WORLD_FAIL, "%s has no lease",
             op->self);
     }
     if (op->op == WORLD_POOL_END) {
         memory->lease = 0;
-        return go(op, POOL_STAGE_REVOKE);
+        return set_etcd_operation_state(op, POOL_STAGE_REVOKE);
     }
-    return go(op, op->op == WORLD_POOL_TAKE ? POOL_STAGE_LOOK : POOL_STAGE_CHANGE);
+    return set_etcd_operation_state(
+        op, op->op == WORLD_POOL_ACQUIRE ? POOL_STAGE_READ : POOL_STAGE_CHANGE);
 }
 
-enum lease_next pool_op_hear(struct pool_op *op, const struct kv_answer *answer)
+enum lease_next pool_op_handle_etcd_reply(struct pool_op *op, const struct kv_answer *answer)
 {
-    struct there there = there_of(op, answer);
+    struct keys keys = parse_controller_pool_keys(op, answer);
 
     if (op->op == WORLD_POOL_END) {
-        return lease_end(&op->end, WORLD_OK, "ended");
+        return lease_finish_operation(&op->end, WORLD_OK, "ended");
     }
     if (answer->no_lease) {
-        return lease_is_gone(op);
+        return fail_controller_lease_lost(op);
     }
-    return op->op == WORLD_POOL_RENEW  ? renew_heard(op, &there)
-           : op->op == WORLD_POOL_TAKE ? take_heard(op, &there)
-                                       : change_heard(op, &there);
+    return op->op == WORLD_POOL_RENEW     ? handle_controller_lease_reply(op, &keys)
+           : op->op == WORLD_POOL_ACQUIRE ? handle_group_acquire_reply(op, &keys)
+                                          : handle_group_save_or_release_reply(op, &keys);
 }
 
-void pool_op_fini(struct pool_op *op)
+void pool_free_etcd_operation(struct pool_op *op)
 {
     memory_free(op->text);
     memory_free(op->out);

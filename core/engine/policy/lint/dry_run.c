@@ -1,13 +1,13 @@
-/* A task of the policy is run for lint.c, in a world that says no to everything, or nothing. */
+/* Runs a policy's script for lint with simulated I/O, where every request fails or times out. */
 #include "engine/policy/host.h"
 
-#define DRY_ASKED_MAX 64 /* requests at once */
-#define DRY_STOPPED   3  /* the exit code by which LSB and systemd say "not running" */
+#define DRY_PENDING_MAX 64 /* maximum number of pending requests */
+#define DRY_STOPPED     3  /* exit code for "not running" in LSB and systemd */
 
 struct dry_request {
-    uint64_t id;       /* 0: free */
-    int64_t sleeps_ms; /* -1: it is no sleep */
-    bool connects;     /* If nobody answers it fails. Other requests are unknown then. */
+    uint64_t id;       /* ID of the pending request; 0: unused */
+    int64_t sleeps_ms; /* duration of a sleep; -1: another kind of request */
+    bool connects;     /* the request is a connection: a timeout fails it, and is not "unknown" */
     bool unanswered;
     world_done_fn *done;
     void *arg;
@@ -17,19 +17,19 @@ struct dry_world {
     struct world world;
     struct policy *policy;
     struct host_dry *dry;
-    struct dry_request asked[DRY_ASKED_MAX];
+    struct dry_request pending[DRY_PENDING_MAX];
     uint64_t last;
-    bool silent; /* One request got no answer, and so will all that are made from now on. */
+    bool silent; /* a request has timed out, so all later ones time out too */
 };
 
-static uint64_t dry_start(
+static uint64_t dry_start_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct dry_world *w = (struct dry_world *)world;
-    struct dry_request *free = w->asked;
+    struct dry_request *free = w->pending;
     enum world_kind kind = request->kind;
 
-    while (free < w->asked + DRY_ASKED_MAX - 1 && free->id != 0) {
+    while (free < w->pending + DRY_PENDING_MAX - 1 && free->id != 0) {
         free++;
     }
     *free = (struct dry_request){
@@ -47,28 +47,28 @@ static uint64_t dry_start(
     free->unanswered =
         w->silent || (!free->connects && w->dry->commands == w->dry->unanswered_command);
     if (free->unanswered && w->dry->line == 0 && w->policy->running != NULL) {
-        w->dry->line = run_own_line(w->policy->running);
+        w->dry->line = run_find_policy_line(w->policy->running);
     }
     return free->id;
 }
 
-static void dry_cancel(struct world *world, uint64_t id)
+static void dry_cancel_request(struct world *world, uint64_t id)
 {
     struct dry_world *w = (struct dry_world *)world;
 
-    for (int i = 0; i < DRY_ASKED_MAX; i++) {
-        w->asked[i].id = w->asked[i].id == id ? 0 : w->asked[i].id;
+    for (int i = 0; i < DRY_PENDING_MAX; i++) {
+        w->pending[i].id = w->pending[i].id == id ? 0 : w->pending[i].id;
     }
 }
 
-/* Sleeps end when nothing else is to be answered, the shortest first. */
-static bool dry_answer_next(struct dry_world *w)
+/* Completes one pending request: sleeps last, the shortest first. Returns false if none is left. */
+static bool dry_complete_next_request(struct dry_world *w)
 {
     struct world_result result = {.outcome = WORLD_FAIL, .code = -1, .out = "", .err = ""};
-    struct dry_request *next = NULL, asked;
+    struct dry_request *next = NULL, pending;
 
-    for (int i = 0; i < DRY_ASKED_MAX; i++) {
-        struct dry_request *one = &w->asked[i];
+    for (int i = 0; i < DRY_PENDING_MAX; i++) {
+        struct dry_request *one = &w->pending[i];
 
         if (one->id != 0 && (next == NULL || one->sleeps_ms < next->sleeps_ms)) {
             next = one;
@@ -77,27 +77,30 @@ static bool dry_answer_next(struct dry_world *w)
     if (next == NULL) {
         return false;
     }
-    asked = *next;
+    pending = *next;
     next->id = 0;
-    result.detail = asked.unanswered ? "timed out" : "refused";
-    if (!asked.connects && asked.sleeps_ms < 0) {
-        result.outcome = asked.unanswered ? WORLD_UNKNOWN : WORLD_FAIL;
-        result.code = asked.unanswered ? -1 : DRY_STOPPED;
+    result.detail = pending.unanswered ? "timed out" : "refused";
+    if (!pending.connects && pending.sleeps_ms < 0) {
+        result.outcome = pending.unanswered ? WORLD_UNKNOWN : WORLD_FAIL;
+        result.code = pending.unanswered ? -1 : DRY_STOPPED;
     }
-    w->silent = w->silent || asked.unanswered;
-    asked.done(asked.arg, asked.id, &result);
+    w->silent = w->silent || pending.unanswered;
+    pending.done(pending.arg, pending.id, &result);
     return true;
 }
 
-static void dry_ended(void *arg, const struct policy_result *result)
+static void on_dry_task_done(void *arg, const struct policy_result *result)
 {
     struct host_dry *dry = arg;
 
     dry->ended = true;
     dry->outcome = result->outcome;
+    if (result->broken) {
+        baton_fail(&dry->error, BATON_INVALID, "%s", result->detail);
+    }
 }
 
-void dry_run(struct policy *policy, enum policy_entry entry, int index, struct host_dry *dry)
+void dry_run_task(struct policy *policy, enum policy_entry entry, int index, struct host_dry *dry)
 {
     struct world *world = policy->world;
     struct world_ops ops = *world->ops;
@@ -105,18 +108,18 @@ void dry_run(struct policy *policy, enum policy_entry entry, int index, struct h
     int64_t deadline_ms = world_now_ms(world) + policy->table.rules.status_deadline_ms;
     struct policy_task *task;
 
-    ops.start = dry_start;
-    ops.cancel = dry_cancel;
+    ops.start = dry_start_request;
+    ops.cancel = dry_cancel_request;
     /* cppcheck-suppress autoVariables ; the pointer is restored below */
     policy->world = &w.world;
-    task = policy_run(policy, entry, index, 0, deadline_ms, dry_ended, dry, NULL);
+    task = policy_start_task(policy, entry, index, 0, deadline_ms, on_dry_task_done, dry, NULL);
     for (int turn = 0; task != NULL && !dry->ended && turn < HOST_DRY_TURNS_MAX; turn++) {
-        if (!dry_answer_next(&w)) {
+        if (!dry_complete_next_request(&w)) {
             break;
         }
     }
     if (task != NULL && !dry->ended) {
-        policy_cancel(task);
+        policy_cancel_task(task);
     }
     policy->world = world;
 }

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #define LINT_DAY_MS       (24 * 3600 * INT64_C(1000))
-#define LINT_COMMANDS_MAX 8 /* of one look, which are left without an answer in turn */
+#define LINT_COMMANDS_MAX 8 /* commands of a status check that are made to time out in turn */
 
-void lint_report(struct lint *lint, struct host_place place, const char *format, ...)
+void lint_report_warning(struct lint *lint, struct host_location place, const char *format, ...)
 {
     char text[BATON_ERROR_TEXT_MAX];
     va_list args;
@@ -22,54 +22,30 @@ void lint_report(struct lint *lint, struct host_place place, const char *format,
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     lint->count++;
-    lint->found(lint->arg, lint->policy->file[place.file], place.line, text);
+    lint->found(
+        lint->arg, place.file != NULL ? place.file : lint->policy->file[1],
+        place.line > 0 ? place.line : lint->policy->table_line, text);
 }
 
-struct host_place lint_table_place(const struct lint *lint)
-{
-    return (struct host_place){1, lint->policy->table_line};
-}
+/* ---- Verdicts, evaluated on a scratch group ------------------------------------------- */
 
-struct host_place lint_place(const struct lint *lint, struct host_place place)
-{
-    return place.line > 0 ? place : lint_table_place(lint);
-}
-
-/* The line on which the policy's own file defines this function, or that of the table. */
-static struct host_place place_of_function(const struct lint *lint, int ref)
-{
-    lua_State *L = lint->policy->L;
-    lua_Debug ar;
-
-    if (lua_rawgeti(L, LUA_REGISTRYINDEX, ref) != LUA_TFUNCTION) {
-        lua_pop(L, 1);
-        return lint_table_place(lint);
-    }
-    lua_getinfo(L, ">S", &ar);
-    return ar.source[0] == '@' && strcmp(ar.source + 1, lint->policy->file[1]) == 0
-               ? (struct host_place){1, ar.linedefined}
-               : lint_table_place(lint);
-}
-
-/* ---- Verdicts, on a stage of their own ------------------------------------------------- */
-
-static void lint_take(struct lint *lint, const struct group_event *event)
+static void apply_group_event(struct lint *lint, const struct group_event *event)
 {
     struct group_event recorded = {.kind = GROUP_EV_RECORDED};
     struct baton_error error;
 
     lint->fx->count = 0;
-    group_step(lint->group, event, lint->fx, &error);
+    group_process_event(lint->group, event, lint->fx, &error);
     if (lint->group->recorded_seq < lint->group->seq) {
         recorded.now_ms = lint->group->now_ms;
         recorded.u.recorded.seq = lint->group->seq;
         lint->fx->count = 0;
-        group_step(lint->group, &recorded, lint->fx, &error);
+        group_process_event(lint->group, &recorded, lint->fx, &error);
     }
 }
 
-/* One observation is enough here. */
-static void lint_observe(struct lint *lint, int probe, enum group_outcome outcome)
+/* Reports one probe result for every node. One suffices: lint sets all probe thresholds to 1. */
+static void set_probe_outcome(struct lint *lint, int probe, enum group_outcome outcome)
 {
     int node;
 
@@ -80,56 +56,57 @@ static void lint_observe(struct lint *lint, int probe, enum group_outcome outcom
         event.u.observed.probe = probe;
         event.u.observed.outcome = outcome;
         event.u.observed.detail = "";
-        if (!group_probe_rests(lint->group, node, probe)) {
-            lint_take(lint, &event);
+        if (!group_is_probe_inactive(lint->group, node, probe)) {
+            apply_group_event(lint, &event);
         }
     }
 }
 
-/* A verdict broke a rule; the host's words begin with "file:line: ". */
-static void verdict_broke(struct lint *lint, const struct baton_error *error)
+/* Reports the first error that a script raises. The error text begins with "file:line: ". */
+static void report_script_error(struct lint *lint, const struct baton_error *error)
 {
-    struct host_place place = lint_table_place(lint);
+    struct host_location place = LINT_AT_TABLE;
     const char *file = lint->policy->file[1], *text = error->text;
     size_t len = strlen(file);
     char *end;
 
-    if (lint->broke) {
+    if (lint->error_reported) {
         return;
     }
-    lint->broke = true;
+    lint->error_reported = true;
     if (strncmp(text, file, len) == 0 && text[len] == ':') {
         place.line = (int)strtol(text + len + 1, &end, 10);
         text = end + strspn(end, ": ");
     }
-    lint_report(
-        lint, place, "a verdict raises an error, and the group would hold: %.*s",
-        (int)strcspn(text, "\n"), text);
+    lint_report_warning(
+        lint, place, "%.*s; this error would block the group", (int)strcspn(text, "\n"), text);
 }
 
-static void look_for_condition(struct lint *lint, enum host_verdict kind, int index, int node)
+static void warn_if_probe_used_as_boolean(
+    struct lint *lint, enum host_verdict kind, int index, int node)
 {
     struct host_condition found;
 
-    while (probe_condition_find(lint->policy, kind, index, node, lint->bare, &found)) {
+    while (find_probe_used_as_boolean(lint->policy, kind, index, node, lint->bare, &found)) {
         const char *name = lint->policy->table.rules.probe[found.probe].name;
 
         lint->bare |= (uint32_t)1 << found.probe;
-        lint->broke = lint->broke || found.breaks;
-        lint_report(
-            lint, lint_place(lint, (struct host_place){1, found.line}),
+        lint->error_reported = lint->error_reported || found.breaks;
+        lint_report_warning(
+            lint, (struct host_location){.line = found.line},
             "node.%s is the probe, not its result: as a condition it is always true, even if %s "
             "has failed; write node.%s.ok or node.%s.failed",
             name, name, name, name);
     }
 }
 
-/* While a probe is unknown, "can't say" is a good answer, however it is given. */
-static void note_fit(struct lint *lint, int node, const struct policy_verdict *verdict)
+/* Records the kinds of result that `health` returns. nil is legitimate while a probe is unknown. */
+static void record_health_return_value_kind(
+    struct lint *lint, int node, const struct policy_verdict *verdict)
 {
     const struct policy *policy = lint->policy;
 
-    lint->fit_says_yes = lint->fit_says_yes || verdict->answer == GROUP_YES;
+    lint->health_was_true = lint->health_was_true || verdict->answer == GROUP_YES;
     for (int i = 0; i < policy->table.rules.n_probes; i++) {
         const struct group_health *health = &lint->group->node[node].health[i];
 
@@ -138,28 +115,33 @@ static void note_fit(struct lint *lint, int node, const struct policy_verdict *v
         }
     }
     if (policy->health_ref != LUA_NOREF && verdict->answer == GROUP_UNSURE) {
-        lint->fit_says_nothing = lint->fit_says_nothing || policy->no_result;
-        lint->fit_says_nil = lint->fit_says_nil || lua_isnoneornil(policy->verdict_co, 2);
+        lint->health_had_no_result = lint->health_had_no_result || policy->no_result;
+        lint->health_was_nil = lint->health_was_nil || lua_isnoneornil(policy->verdict_co, 2);
     }
 }
 
-static void look_at_fit(struct lint *lint)
+static void warn_if_health_returns_nil(struct lint *lint)
 {
-    if (lint->fit_says_nothing) {
-        lint_report(
-            lint, place_of_function(lint, lint->policy->health_ref),
-            "health ends without a return, which counts as \"can't say\": such a node neither "
-            "takes over nor is given up; end every path with return true or return false");
-    } else if (lint->fit_says_nil && !lint->fit_says_yes) {
-        lint_report(
-            lint, place_of_function(lint, lint->policy->health_ref),
-            "health returns nil and never true, so no node takes over; if a function that it calls "
+    struct host_location place = {
+        .line = run_find_function_line(lint->policy, lint->policy->health_ref)};
+
+    if (lint->health_had_no_result) {
+        lint_report_warning(
+            lint, place,
+            "the health function ends without a return, which counts as unknown: such a node "
+            "neither takes over "
+            "nor is failed over; end every path with return true or return false");
+    } else if (lint->health_was_nil && !lint->health_was_true) {
+        lint_report_warning(
+            lint, place,
+            "the health function returns nil and never true, so no node takes over; if a function "
+            "that it calls "
             "ends without a return, add one");
     }
 }
 
-/* What fit says of each node, and whether it reads what nobody has read yet. */
-static void lint_judge(struct lint *lint)
+/* Evaluates `health` for each node, and records which probes it reads. */
+static void evaluate_health_of_all_nodes(struct lint *lint)
 {
     struct policy_verdict verdict;
     struct baton_error error;
@@ -169,22 +151,23 @@ static void lint_judge(struct lint *lint)
     for (node = 0; node < lint->group->n_nodes; node++) {
         struct group_event event = {.kind = GROUP_EV_VERDICT, .now_ms = lint->group->now_ms};
 
-        look_for_condition(lint, HOST_HEALTH_VERDICT, 0, node);
-        if (policy_health(lint->policy, node, &verdict, &error) != BATON_OK) {
-            verdict_broke(lint, &error);
+        warn_if_probe_used_as_boolean(lint, HOST_HEALTH_VERDICT, 0, node);
+        if (policy_evaluate_health(lint->policy, node, &verdict, &error) != BATON_OK) {
+            report_script_error(lint, &error);
             continue;
         }
-        note_fit(lint, node, &verdict);
+        record_health_return_value_kind(lint, node, &verdict);
         event.u.verdict.node = node;
         event.u.verdict.healthy = verdict.answer;
         event.u.verdict.why = verdict.why;
-        lint_take(lint, &event);
+        apply_group_event(lint, &event);
     }
-    lint->read_fit |= lint->policy->health_ref == LUA_NOREF ? ~(uint32_t)0 : lint->policy->touched;
-    lint->read |= lint->read_fit;
+    lint->read_by_health |=
+        lint->policy->health_ref == LUA_NOREF ? ~(uint32_t)0 : lint->policy->touched;
+    lint->read |= lint->read_by_health;
 }
 
-static void ask_the_others(struct lint *lint)
+static void evaluate_policy_conditions(struct lint *lint)
 {
     const struct policy_table *table = &lint->policy->table;
     struct policy_verdict verdict;
@@ -194,23 +177,24 @@ static void ask_the_others(struct lint *lint)
     lint->policy->touched = 0;
     for (node = 0; node < lint->group->n_nodes; node++) {
         for (i = 0; i < table->n_transitions; i++) {
-            look_for_condition(lint, HOST_GUARD_VERDICT, i, node);
-            if (policy_guard(lint->policy, i, node, &verdict, &error) != BATON_OK) {
-                verdict_broke(lint, &error);
+            warn_if_probe_used_as_boolean(lint, HOST_GUARD_VERDICT, i, node);
+            if (policy_evaluate_guard(lint->policy, i, node, &verdict, &error) != BATON_OK) {
+                report_script_error(lint, &error);
             }
         }
         for (i = 0; i < table->rules.n_remediations; i++) {
-            look_for_condition(lint, HOST_WHEN_VERDICT, i, node);
-            if (policy_remediation_when(lint->policy, i, node, &verdict, &error) != BATON_OK) {
-                verdict_broke(lint, &error);
+            warn_if_probe_used_as_boolean(lint, HOST_WHEN_VERDICT, i, node);
+            if (policy_evaluate_repair_condition(lint->policy, i, node, &verdict, &error) !=
+                BATON_OK) {
+                report_script_error(lint, &error);
             }
         }
     }
     lint->read |= lint->policy->touched;
 }
 
-/* A group that has just settled with this owner, all that is probed ok. */
-static void set_stage(struct lint *lint, int owner)
+/* Creates a temporary group for lint, with `owner` as the active node and all probes ok. */
+static void create_scratch_group(struct lint *lint, int owner)
 {
     const struct site *site = lint->policy->site;
     struct group_rules rules = lint->policy->table.rules;
@@ -225,9 +209,9 @@ static void set_stage(struct lint *lint, int owner)
     for (i = 0; i < rules.n_probes; i++) {
         rules.probe[i].rise = rules.probe[i].fall = 1;
     }
-    rules.settle_ms = LINT_DAY_MS; /* nothing is started here */
+    rules.settle_ms = LINT_DAY_MS; /* keeps the group from starting resources */
     lint->group = group_new(&setup);
-    policy_bind(lint->policy, lint->group);
+    policy_bind_group(lint->policy, lint->group);
     for (i = 0; i < site->n_nodes; i++) {
         struct group_event event = {.kind = GROUP_EV_STATUS, .now_ms = setup.now_ms};
         struct group_status status = {.boot = ""};
@@ -239,22 +223,22 @@ static void set_stage(struct lint *lint, int owner)
         event.u.status.status = &status;
         event.u.status.began_ms = setup.now_ms;
         event.u.status.detail = "";
-        lint_take(lint, &event);
+        apply_group_event(lint, &event);
     }
     for (i = 0; i < rules.n_probes; i++) {
-        lint_observe(lint, i, GROUP_OK);
+        set_probe_outcome(lint, i, GROUP_OK);
     }
-    lint_judge(lint);
+    evaluate_health_of_all_nodes(lint);
 }
 
-static void clear_stage(struct lint *lint)
+static void free_scratch_group(struct lint *lint)
 {
     lint->policy->group = NULL;
     group_free(lint->group);
     lint->group = NULL;
 }
 
-static bool all_read(const struct lint *lint)
+static bool did_policy_read_all_probes(const struct lint *lint)
 {
     int n = lint->policy->table.rules.n_probes;
     uint32_t all = n == 32 ? ~(uint32_t)0 : ((uint32_t)1 << n) - 1;
@@ -262,50 +246,50 @@ static bool all_read(const struct lint *lint)
     return (lint->read & all) == all;
 }
 
-static void look_around(struct lint *lint)
+static void evaluate_health_and_conditions(struct lint *lint)
 {
-    lint_judge(lint);
-    ask_the_others(lint);
+    evaluate_health_of_all_nodes(lint);
+    evaluate_policy_conditions(lint);
 }
 
-/* All probes are `most`, then each in turn is `one` among them. */
-static void play(struct lint *lint, enum group_outcome most, enum group_outcome one)
+/* Evaluates the policy with all probe results set to `most`, then each in turn set to `one`. */
+static void try_probe_outcomes(struct lint *lint, enum group_outcome most, enum group_outcome one)
 {
     int n = lint->policy->table.rules.n_probes, i;
 
     for (i = 0; i < n; i++) {
-        lint_observe(lint, i, most);
+        set_probe_outcome(lint, i, most);
     }
-    look_around(lint);
+    evaluate_health_and_conditions(lint);
     for (i = 0; i < n; i++) {
-        lint_observe(lint, i, one);
-        look_around(lint);
-        lint_observe(lint, i, most);
+        set_probe_outcome(lint, i, one);
+        evaluate_health_and_conditions(lint);
+        set_probe_outcome(lint, i, most);
     }
 }
 
-/* With this owner: is a probe read only when another has failed, or much later? */
-static void play_all(struct lint *lint, int owner)
+/* Tries combinations of probe results and times, to find probes that are only rarely read. */
+static void try_all_probe_outcomes(struct lint *lint, int owner)
 {
     struct group_event tick = {.kind = GROUP_EV_TICK};
 
-    set_stage(lint, owner);
-    play(lint, GROUP_OK, GROUP_FAIL);
-    play(lint, GROUP_FAIL, GROUP_OK);
-    play(lint, GROUP_UNKNOWN, GROUP_OK);
+    create_scratch_group(lint, owner);
+    try_probe_outcomes(lint, GROUP_OK, GROUP_FAIL);
+    try_probe_outcomes(lint, GROUP_FAIL, GROUP_OK);
+    try_probe_outcomes(lint, GROUP_UNKNOWN, GROUP_OK);
     tick.now_ms = lint->group->now_ms + LINT_DAY_MS / 2;
-    lint_take(lint, &tick);
-    play(lint, GROUP_FAIL, GROUP_OK);
-    play(lint, GROUP_OK, GROUP_FAIL);
+    apply_group_event(lint, &tick);
+    try_probe_outcomes(lint, GROUP_FAIL, GROUP_OK);
+    try_probe_outcomes(lint, GROUP_OK, GROUP_FAIL);
     tick.now_ms += LINT_DAY_MS / 4;
-    lint_take(lint, &tick);
-    look_around(lint);
-    clear_stage(lint);
+    apply_group_event(lint, &tick);
+    evaluate_health_and_conditions(lint);
+    free_scratch_group(lint);
 }
 
-/* The last node owns the group, all is well and the first one has been healthy for no time:
- * what do the guards want? */
-static void look_at_guards(struct lint *lint)
+/* Warns of guards that request a move while the last node is active and healthy, and the first node
+ * has only just become healthy. */
+static void warn_of_too_eager_move_guards(struct lint *lint)
 {
     const struct policy_table *table = &lint->policy->table;
     int last = lint->policy->site->n_nodes - 1, i;
@@ -314,66 +298,63 @@ static void look_at_guards(struct lint *lint)
     if (last == 0) {
         return;
     }
-    set_stage(lint, last);
+    create_scratch_group(lint, last);
     for (i = 0; i < table->n_transitions; i++) {
-        struct host_place place = {1, table->transition[i].line};
+        struct host_location place = {.line = table->transition[i].line};
         bool back = table->transition[i].on == FSM_RECLAIM;
 
         if (lint->group->node[0].state != FSM_STANDBY ||
             lint->group->node[last].state != FSM_ACTIVE ||
-            policy_guard(lint->policy, i, 0, &verdict, NULL) != BATON_OK ||
+            policy_evaluate_guard(lint->policy, i, 0, &verdict, NULL) != BATON_OK ||
             verdict.answer != GROUP_YES) {
             continue;
         }
         if (!back) {
-            lint_report(
-                lint, lint_place(lint, place),
-                "this failover is wanted (\"%.100s\") although the active node serves and is "
-                "healthy; wait "
-                "for it to be unhealthy, such as when = active_unhealthy_for(6)",
+            lint_report_warning(
+                lint, place,
+                "this failover is requested (\"%.100s\") although the active node serves and is "
+                "healthy; wait for it to be unhealthy, such as when = active_unhealthy_for(6)",
                 verdict.why);
         } else if (lint->group->node[0].priority < lint->group->node[last].priority) {
-            lint_report(
-                lint, lint_place(lint, place),
-                "this failback is wanted (\"%.100s\") as soon as the node is healthy again: one "
-                "that "
-                "comes and goes takes the service with it; let it wait, such as when = "
+            lint_report_warning(
+                lint, place,
+                "this failback is requested (\"%.100s\") as soon as the node is healthy again, so "
+                "a flapping node would interrupt the service; add a delay, such as when = "
                 "preferred_healthy_for(600)",
                 verdict.why);
         }
     }
-    clear_stage(lint);
+    free_scratch_group(lint);
 }
 
-/* ---- Tasks, in a world that says no or nothing ------------------------------------------ */
+/* ---- Tasks, run in a fake world in which requests fail or time out --------------------- */
 
-/* The probes of servers that are cut off: a connection fails, and a command can't be run. */
-static void cut_off(struct lint *lint)
+/* Sets the probe results of unreachable servers: connections fail, and commands are unknown. */
+static void simulate_unreachable_nodes(struct lint *lint)
 {
     for (int i = 0; i < lint->policy->table.rules.n_probes; i++) {
         const struct policy_probe *probe = &lint->policy->table.probe[i];
         bool command = probe->scripted || probe->request.kind == WORLD_EXEC ||
                        probe->request.kind == WORLD_ADDRESS;
 
-        lint_observe(lint, i, command ? GROUP_UNKNOWN : GROUP_FAIL);
+        set_probe_outcome(lint, i, command ? GROUP_UNKNOWN : GROUP_FAIL);
     }
 }
 
-/* Does the status say "stopped" if one of its commands gets no answer, or if nothing at all does?
- */
-static bool takes_silence_for_no(struct lint *lint, int *line)
+/* Returns true if the status check reports "stopped" when one or all of its requests time out. */
+static bool treats_timeout_as_stopped(struct lint *lint, int *line)
 {
     struct host_dry dry = {0};
     int commands;
 
-    dry_run(lint->policy, POLICY_STATUS, 0, &dry);
+    dry_run_task(lint->policy, POLICY_STATUS, 0, &dry);
     commands = dry.commands < LINT_COMMANDS_MAX ? dry.commands : LINT_COMMANDS_MAX;
     for (int i = 1; i <= commands + 1; i++) {
         dry = (struct host_dry){.unanswered_command = i, .silent = i > commands};
         if (dry.silent) {
-            cut_off(lint);
+            simulate_unreachable_nodes(lint);
         }
-        dry_run(lint->policy, POLICY_STATUS, 0, &dry);
+        dry_run_task(lint->policy, POLICY_STATUS, 0, &dry);
         if (dry.ended && dry.outcome == GROUP_FAIL) {
             *line = dry.line;
             return true;
@@ -382,67 +363,75 @@ static bool takes_silence_for_no(struct lint *lint, int *line)
     return false;
 }
 
-static void check_status(struct lint *lint)
+static void warn_of_unproven_stopped_status(struct lint *lint)
 {
     struct policy *policy = lint->policy;
     int line = 0;
 
-    set_stage(lint, 0);
-    if (takes_silence_for_no(lint, &line)) {
-        lint_report(
-            lint, lint_place(lint, (struct host_place){1, line}),
-            "a status takes \"no answer\" for \"stopped\": a server that is only unreachable "
-            "counts as stopped, and two may serve; return nil if the result of a request is "
+    create_scratch_group(lint, 0);
+    if (treats_timeout_as_stopped(lint, &line)) {
+        lint_report_warning(
+            lint, (struct host_location){.line = line},
+            "a status function treats \"no answer\" as \"stopped\": an unreachable server would "
+            "count as stopped, which risks a split brain; return nil if the result of a request is "
             "unknown");
     }
-    clear_stage(lint);
+    free_scratch_group(lint);
     if (policy->only_ports) {
-        lint_report(
-            lint, lint_table_place(lint),
-            "a status says \"stopped\" if only a port does not answer, which does not count: a "
-            "service that is starting or hangs does the same; ask for its unit or process, by "
-            "node:exec");
+        lint_report_warning(
+            lint, LINT_AT_TABLE,
+            "a status function reports \"stopped\" only because a port does not answer, which "
+            "Baton ignores: a starting or hung service does the same; check its unit or process "
+            "with node:exec");
     }
 }
 
-/* Scripts give their timeouts and sleeps only when they run. */
-static void run_scripts(struct lint *lint)
+static void dry_run_script_for_errors(struct lint *lint, enum policy_entry entry, int index)
+{
+    struct host_dry dry = {0};
+
+    dry_run_task(lint->policy, entry, index, &dry);
+    if (dry.error.text[0] != '\0') {
+        report_script_error(lint, &dry.error);
+    }
+}
+
+/* Dry-runs all scripts, because their errors, timeouts and sleeps are known only at run time. */
+static void dry_run_all_scripts(struct lint *lint)
 {
     struct policy *policy = lint->policy;
     const struct group_rules *rules = &policy->table.rules;
 
-    set_stage(lint, 0);
+    create_scratch_group(lint, 0);
     for (int i = 0; i < rules->n_probes; i++) {
         if (policy->table.probe[i].scripted && !rules->probe[i].external) {
-            dry_run(policy, POLICY_PROBE, i, &(struct host_dry){0});
+            dry_run_script_for_errors(lint, POLICY_PROBE, i);
         }
     }
     for (int i = 0; i < rules->n_resources; i++) {
-        dry_run(policy, POLICY_RESOURCE_START, i, &(struct host_dry){0});
-        dry_run(policy, POLICY_RESOURCE_STOP, i, &(struct host_dry){0});
-        dry_run(policy, POLICY_RESOURCE_KILL, i, &(struct host_dry){0});
+        dry_run_script_for_errors(lint, POLICY_RESOURCE_START, i);
+        dry_run_script_for_errors(lint, POLICY_RESOURCE_STOP, i);
+        dry_run_script_for_errors(lint, POLICY_RESOURCE_KILL, i);
     }
     for (int i = 0; i < rules->n_fences; i++) {
-        dry_run(policy, POLICY_FENCE, i, &(struct host_dry){0});
+        dry_run_script_for_errors(lint, POLICY_FENCE, i);
     }
     for (int i = 0; i < rules->n_remediations; i++) {
         if (!policy->table.rules.remediation[i].restarts) {
-            dry_run(policy, POLICY_REMEDIATION, i, &(struct host_dry){0});
+            dry_run_script_for_errors(lint, POLICY_REMEDIATION, i);
         }
     }
-    clear_stage(lint);
+    free_scratch_group(lint);
 }
 
-/* ---- The call ------------------------------------------------------------------------ */
-
-static void ask_verdicts(struct lint *lint)
+static void try_policy_with_each_active_node(struct lint *lint)
 {
-    play_all(lint, 0);
-    if (!all_read(lint)) {
-        play_all(lint, lint->policy->site->n_nodes - 1);
+    try_all_probe_outcomes(lint, 0);
+    if (!did_policy_read_all_probes(lint)) {
+        try_all_probe_outcomes(lint, lint->policy->site->n_nodes - 1);
     }
-    if (!all_read(lint)) {
-        play_all(lint, GROUP_NOBODY);
+    if (!did_policy_read_all_probes(lint)) {
+        try_all_probe_outcomes(lint, GROUP_NOBODY);
     }
 }
 
@@ -451,16 +440,16 @@ int lint_policy(struct policy *policy, const char *source, lint_found_fn *found,
     struct lint lint = {.policy = policy, .found = found, .arg = arg};
 
     assert(policy->group == NULL);
-    lint.fx = memory_zeroed(1, sizeof *lint.fx);
-    ask_verdicts(&lint);
-    look_at_fit(&lint);
+    lint.fx = memory_calloc(1, sizeof *lint.fx);
+    try_policy_with_each_active_node(&lint);
+    warn_if_health_returns_nil(&lint);
     lint_rules_and_probes(&lint);
-    look_at_guards(&lint);
-    check_status(&lint);
-    run_scripts(&lint);
-    lint.count += time_units_warn(policy, source, found, arg);
-    lint.count += setting_warn(policy, source, found, arg);
-    lint_remediation(&lint);
+    warn_of_too_eager_move_guards(&lint);
+    warn_of_unproven_stopped_status(&lint);
+    dry_run_all_scripts(&lint);
+    time_units_warn_of_likely_ms(&lint, source);
+    setting_warn_of_typos(&lint, source);
+    lint_check_remediation_time_limits(&lint);
     memory_free(lint.fx);
     return lint.count;
 }

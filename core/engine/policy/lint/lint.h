@@ -1,21 +1,20 @@
-/* Lint: what is legal in a policy, and surely a mistake all the same.
+/* Lint: finds constructs in a policy that are valid but almost certainly mistakes.
  *
- * The table's figures are looked at, and the verdicts are asked on a stage of their own: a
- * group whose probes are set to ok, failed and unknown in turn. What a policy does when
- * things go wrong one after the other is the explorer's business (core/sim/explore).
- */
+ * Lint checks the values in the policy's table, and evaluates the verdicts on a scratch group whose
+ * probes are set to ok, failed and unknown in turn. Sequences of faults are tested by the explorer
+ * instead (core/sim/explore). */
 #ifndef BATON_ENGINE_POLICY_LINT_LINT_H
 #define BATON_ENGINE_POLICY_LINT_LINT_H
 
 #include "engine/policy/policy.h"
 
-/* One finding: what is odd, and what to do about it. `text` ends without a full stop and
- * is valid during the call, `file` as long as the policy. */
+/* Receives one finding: the problem and how to fix it. `text` has no final full stop and is valid
+ * during the call; `file` is valid as long as the policy. */
 typedef void lint_found_fn(void *arg, const char *file, int line, const char *text);
 
-/* Look at a policy that was just loaded and is bound to no group; it should not be run
- * afterwards, as its verdicts were asked. Findings come in the order of the table, the same
- * in every run. `source` is the text of its file. Returns how many. */
+/* Checks a freshly loaded policy that is not bound to a group, and returns the number of findings.
+ * Their order is deterministic. `source` is the text of the policy file. Lint runs the policy's
+ * functions, so the policy should not be used afterwards. */
 int lint_policy(struct policy *policy, const char *source, lint_found_fn *found, void *arg);
 
 #endif

@@ -1,39 +1,43 @@
-/* What lint.c, which runs a policy, and lint_table.c, which reads its table, share. */
+/* Declarations shared by lint.c, which runs a policy, and the files with the other lint checks. */
 #ifndef BATON_ENGINE_POLICY_LINT_LINT_INTERNAL_H
 #define BATON_ENGINE_POLICY_LINT_LINT_INTERNAL_H
 
 #include "engine/policy/host.h"
+#include "engine/policy/lint/lint.h"
 
 struct lint {
     struct policy *policy;
     lint_found_fn *found;
     void *arg;
     int count;
-    uint32_t read;         /* probes that some verdict read */
-    uint32_t read_fit;     /* probes that `health` read */
-    uint32_t bare;         /* probes that are taken for a condition, and that has been said */
-    bool fit_says_yes;     /* in some situation */
-    bool fit_says_nil;     /* without a reason, though no probe was unknown */
-    bool fit_says_nothing; /* not even nil, though no probe was unknown */
-    bool broke;            /* a verdict broke a rule, and that has been said */
+    uint32_t read;             /* bit mask of the probes that any policy function read */
+    uint32_t read_by_health;   /* bit mask of the probes that `health` read */
+    uint32_t bare;             /* bit mask of the probes already reported as used as a boolean */
+    bool health_was_true;      /* `health` returned true at least once */
+    bool health_was_nil;       /* `health` returned nil and no reason, with no probe unknown */
+    bool health_had_no_result; /* `health` returned no value, with no probe unknown */
+    bool error_reported;       /* an error in a script has been reported */
     struct group *group;
     struct group_effects *fx;
 };
 
-/* Counts a finding, and passes it on to the caller of lint_policy. */
-void lint_report(struct lint *lint, struct host_place place, const char *format, ...)
+/* Counts a finding, and passes it on to the caller of lint_policy. A `place` without a file is in
+ * the policy file, and a `place` without a line stands for the policy's table. */
+#define LINT_AT_TABLE ((struct host_location){0})
+void lint_report_warning(struct lint *lint, struct host_location place, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* The line of the policy's table. */
-struct host_place lint_table_place(const struct lint *lint);
-
-/* `place`, or the line of the policy's table if it has no line. */
-struct host_place lint_place(const struct lint *lint, struct host_place place);
-
-/* Reports on rules, address and probes. The verdicts must have run: it asks what they read. */
+/* Lints settings, address and probes. Evaluate the policy first: this needs the probes it read. */
 void lint_rules_and_probes(struct lint *lint);
 
-/* Reports on the limits of each remediation. */
-void lint_remediation(struct lint *lint);
+/* Checks the time limits of each remediation. */
+void lint_check_remediation_time_limits(struct lint *lint);
+
+/* Warns of settings that look like misspellings of a `param.NAME` in the policy's text `source`,
+ * because direct use of `param` is not validated. */
+void setting_warn_of_typos(struct lint *lint, const char *source);
+
+/* Warns of each suspicious duration, at its line in `source` or in the configuration. */
+void time_units_warn_of_likely_ms(struct lint *lint, const char *source);
 
 #endif

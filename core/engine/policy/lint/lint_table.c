@@ -1,10 +1,10 @@
-/* Findings in the policy's table as it is written, for which no function of it is run. */
+/* Lint checks of the values in the policy's table, which run none of the policy's functions. */
 #include "engine/policy/lint/lint_internal.h"
 
 #include <stdio.h>
 
-/* "0.2", "3600"; the same in every locale. */
-static const char *seconds_text(int64_t ms, char text[32])
+/* Formats milliseconds as seconds ("0.2", "3600"), independently of the locale. */
+static const char *format_ms_as_seconds(int64_t ms, char text[32])
 {
     int len = snprintf(text, 32, "%lld.%03d", (long long)(ms / 1000), (int)(ms % 1000));
 
@@ -17,65 +17,65 @@ static const char *seconds_text(int64_t ms, char text[32])
     return text;
 }
 
-static void look_at_probe(struct lint *lint, int i)
+static void check_probe_settings(struct lint *lint, int i)
 {
     const struct policy_probe *probe = &lint->policy->table.probe[i];
     const struct group_probe_rules *rules = &lint->policy->table.rules.probe[i];
-    struct host_place place = lint_place(lint, lint->policy->probe_place[i]);
+    struct host_location place = lint->policy->probe_place[i];
+    bool in_policy_file = place.file == lint->policy->file[1];
     char timeout[32], every[32], fall[32];
 
-    /* A script's time is its own business: it may ask several things, one after the other. The
-     * library allows the administrator's commands a long time on purpose. */
-    if (!probe->scripted && (probe->request.kind != WORLD_EXEC || place.file == 1) &&
+    /* Scripted probes may have a timeout above their interval, as they may make several requests.
+     * So may the library's command probes, which have a long timeout on purpose. */
+    if (!probe->scripted && (probe->request.kind != WORLD_EXEC || in_policy_file) &&
         probe->timeout_ms >= probe->every_ms &&
         !time_units_look_like_ms("timeout", probe->timeout_ms)) {
-        lint_report(
+        lint_report_warning(
             lint, place,
-            "probe %s: timeout = %s is not below every = %s: while no answer comes it is asked "
-            "less often than it says, and fall = %d takes %s s; give it a shorter timeout",
-            rules->name, seconds_text(probe->timeout_ms, timeout),
-            seconds_text(probe->every_ms, every), rules->fall,
-            seconds_text(probe->timeout_ms * rules->fall, fall));
+            "probe %s: timeout = %s is not below every = %s: during timeouts the probe runs less "
+            "often than configured, and fall = %d takes %s s; give it a shorter timeout",
+            rules->name, format_ms_as_seconds(probe->timeout_ms, timeout),
+            format_ms_as_seconds(probe->every_ms, every), rules->fall,
+            format_ms_as_seconds(probe->timeout_ms * rules->fall, fall));
     }
-    if (rules->fall == 1 && !rules->external && (lint->read_fit >> i & 1) != 0) {
-        lint_report(
+    if (rules->fall == 1 && !rules->external && (lint->read_by_health >> i & 1) != 0) {
+        lint_report_warning(
             lint, place,
-            "probe %s: with fall = 1 a single lost answer makes a node unhealthy; take 2 or more",
+            "probe %s: with fall = 1 a single lost answer makes a node unhealthy; use 2 or more",
             rules->name);
     }
-    /* Among peers the library's guards have no need of some of its probes, such as the uplink. */
-    if (place.file != 1 && lint->policy->site->self != NULL) {
+    /* In peer mode the library's guards do not read some library probes, such as the uplink. */
+    if (!in_policy_file && lint->policy->site->self != NULL) {
         return;
     }
     if (((lint->read | lint->bare) >> i & 1) == 0) {
-        lint_report(
+        lint_report_warning(
             lint, place,
-            "probe %s: neither health nor a guard or remediation ever reads it; name it there, or "
-            "leave it out",
+            "probe %s: neither health nor a guard or remediation ever reads it; use it in one of "
+            "them, or remove it",
             rules->name);
     }
 }
 
-static void look_at_remediation(struct lint *lint, int i)
+static void warn_if_attempts_exceed_window(struct lint *lint, int i)
 {
     const struct group_remediation_rules *rules = &lint->policy->table.rules.remediation[i];
-    struct host_place place = lint_place(lint, lint->policy->remediation_action[i].place);
     char each[32], within[32];
 
     if (rules->within_ms < rules->action.deadline_ms * rules->attempts_max &&
         !time_units_look_like_ms("deadline", rules->action.deadline_ms)) {
-        lint_report(
-            lint, place,
+        lint_report_warning(
+            lint, lint->policy->remediation_place[i],
             "remediation %s: %d attempts of up to %s s do not fit into within = %s, so it may be "
-            "tried "
-            "for ever and the active node is never given up; take a longer within",
-            rules->action.name, rules->attempts_max, seconds_text(rules->action.deadline_ms, each),
-            seconds_text(rules->within_ms, within));
+            "retried for ever, without a failover; use a longer `within`",
+            rules->action.name, rules->attempts_max,
+            format_ms_as_seconds(rules->action.deadline_ms, each),
+            format_ms_as_seconds(rules->within_ms, within));
     }
 }
 
-/* A floating address that no move takes along: the clients never follow. */
-static void look_at_address(struct lint *lint)
+/* Warns of a floating address that no resource moves: clients would not follow a failover. */
+static void warn_if_floating_ip_is_unmanaged(struct lint *lint)
 {
     const struct policy_table *table = &lint->policy->table;
 
@@ -85,22 +85,10 @@ static void look_at_address(struct lint *lint)
         }
     }
     if (lint->policy->site->floating != NULL) {
-        lint_report(
-            lint, lint_table_place(lint),
+        lint_report_warning(
+            lint, LINT_AT_TABLE,
             "the group has a floating address, and no resource moves it: add address.floating() "
             "to resources, or configure none");
-    }
-}
-
-static void look_at_rules(struct lint *lint)
-{
-    const struct group_rules *rules = &lint->policy->table.rules;
-
-    if (rules->status_fall == 1) {
-        lint_report(
-            lint, lint_table_place(lint),
-            "status_fall = 1: a single look that goes wrong makes the active node unhealthy; take "
-            "2 or more");
     }
 }
 
@@ -109,19 +97,24 @@ void lint_rules_and_probes(struct lint *lint)
     const struct group_rules *rules = &lint->policy->table.rules;
     int i;
 
-    look_at_rules(lint);
-    look_at_address(lint);
+    if (rules->status_fall == 1) {
+        lint_report_warning(
+            lint, LINT_AT_TABLE,
+            "status_fall = 1: a single failed status check makes the active node unhealthy; use 2 "
+            "or more");
+    }
+    warn_if_floating_ip_is_unmanaged(lint);
     for (i = 0; i < rules->n_probes; i++) {
-        look_at_probe(lint, i);
+        check_probe_settings(lint, i);
     }
 }
 
-void lint_remediation(struct lint *lint)
+void lint_check_remediation_time_limits(struct lint *lint)
 {
     const struct group_rules *rules = &lint->policy->table.rules;
     int i;
 
     for (i = 0; i < rules->n_remediations; i++) {
-        look_at_remediation(lint, i);
+        warn_if_attempts_exceed_window(lint, i);
     }
 }

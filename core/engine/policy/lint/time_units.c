@@ -1,6 +1,6 @@
-/* Times that look like milliseconds. They are noted while the policy gives them, and reported
- * for lint.c. */
-#include "engine/policy/host.h"
+/* Finds durations that were probably meant as milliseconds, although policies use seconds. They are
+ * recorded while the policy loads or runs, and reported by lint. */
+#include "engine/policy/lint/lint_internal.h"
 
 #include <ctype.h>
 #include <lauxlib.h>
@@ -8,18 +8,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* From so many seconds on a time is suspicious. */
+/* For each setting, the number of seconds from which a value was probably meant as milliseconds. */
 static const struct {
     const char *key;
     int least;
 } suspicious[] = {
-    {"timeout", 200},   {"every", 200},     {"retry", 200},   {"status_deadline", 200},
-    {"sleep", 200},     {"patience", 1000}, {"settle", 1000}, {"active_unhealthy_for", 500},
-    {"deadline", 1000}, {"within", 5000},   {"grace", 5000},  {"preferred_healthy_for", 5000},
+    {"timeout", 200},   {"every", 200},
+    {"retry", 200},     {"status_deadline", 200},
+    {"sleep", 200},     {"response_timeout", 1000},
+    {"settle", 1000},   {"active_unhealthy_for", 500},
+    {"deadline", 1000}, {"within", 5000},
+    {"grace", 5000},    {"preferred_healthy_for", 5000},
 };
 
-/* Who means a long time writes whole minutes or hours: 300, 1800, 21600. Who means milliseconds
- * writes 250, 5000 or 30000. */
+/* Intended long durations are whole minutes or hours (300, 1800, 21600), whereas values meant as
+ * milliseconds look like 250, 5000 or 30000. */
 bool time_units_look_like_ms(const char *key, int64_t ms)
 {
     int64_t s = ms / 1000;
@@ -33,7 +36,8 @@ bool time_units_look_like_ms(const char *key, int64_t ms)
     return false;
 }
 
-void time_units_note(struct policy *policy, const char *key, int64_t ms, int own_line)
+void time_units_record_if_likely_ms(
+    struct policy *policy, const char *key, int64_t ms, int own_line)
 {
     struct host_time *time = policy->odd_time;
 
@@ -41,43 +45,38 @@ void time_units_note(struct policy *policy, const char *key, int64_t ms, int own
         return;
     }
     for (; time < policy->odd_time + policy->n_odd_times; time++) {
-        if (time->line == own_line && time->ms == ms && strcmp(time->key, key) == 0) {
+        if (time->place.line == own_line && time->ms == ms && strcmp(time->key, key) == 0) {
             return;
         }
     }
-    *time = (struct host_time){.line = own_line, .ms = ms, .of_request = !policy->loading};
+    *time = (struct host_time){
+        .place = {policy->file[1], own_line}, .ms = ms, .of_request = !policy->loading};
     snprintf(time->key, sizeof time->key, "%s", key);
     policy->n_odd_times++;
 }
 
-/* core.note_seconds(key, seconds), for the times that guards take. */
-static int note_seconds(lua_State *L)
+int time_units_record_lua_arg_if_ms(lua_State *L)
 {
     const char *key = luaL_checkstring(L, 1);
     lua_Number seconds = luaL_checknumber(L, 2);
 
     if (seconds > 0 && seconds < 1e9) {
-        time_units_note(host_policy(L), key, (int64_t)(seconds * 1000), run_own_line(L));
+        time_units_record_if_likely_ms(
+            host_policy(L), key, (int64_t)(seconds * 1000), run_find_policy_line(L));
     }
     return 0;
 }
 
-void time_units_register(lua_State *L)
-{
-    lua_pushcfunction(L, note_seconds);
-    lua_setfield(L, -2, "note_seconds");
-}
-
-/* ---- Who wrote it -------------------------------------------------------------------------- */
+/* ---- Finding the source line of a duration ------------------------------------------------ */
 
 static bool is_part_of_word(char letter)
 {
     return isalnum((unsigned char)letter) || letter == '_' || letter == '.';
 }
 
-/* The first line from `first` on that has this number outside of a comment, and `key` before it; 0
- * if there is none. */
-static int seconds_find(const char *source, const char *key, int64_t ms, int first)
+/* Returns the first line of `source`, from line `first` on, that has `key` followed by the duration
+ * in seconds outside a comment; 0 if there is none. */
+static int find_duration_line(const char *source, const char *key, int64_t ms, int first)
 {
     char number[24];
     size_t len = (size_t)snprintf(number, sizeof number, "%lld", (long long)(ms / 1000));
@@ -99,8 +98,8 @@ static int seconds_find(const char *source, const char *key, int64_t ms, int fir
     return 0;
 }
 
-/* The <set> with this value; one whose name has the key in it comes first. -1 if there is none. */
-static int seconds_setting(const struct site *site, const char *key, int64_t ms)
+/* Returns the index of a <set> with this value, preferring a name that contains `key`; or -1. */
+static int find_setting_with_duration_value(const struct site *site, const char *key, int64_t ms)
 {
     int found = -1;
 
@@ -115,56 +114,53 @@ static int seconds_setting(const struct site *site, const char *key, int64_t ms)
     return found;
 }
 
-/* A module may have passed the number on, and a tail call leaves no line behind. So the number is
- * looked for: in the policy beside its key, in the configuration, anywhere in the policy. False if
- * neither has it: a module has computed it. */
-static bool seconds_locate(const struct policy *policy, const char *source, struct host_time *time)
+/* Finds the line that set a duration. The stack may not show it (modules, tail calls), so search
+ * for the number: beside its key in the policy, in the configuration, then anywhere in the policy.
+ * Returns false if the number is not found, which means that a module computed it. */
+static bool find_duration_source_location(
+    const struct policy *policy, const char *source, struct host_time *time)
 {
-    int line = seconds_find(source, time->key, time->ms, time->line), setting;
+    int line = find_duration_line(source, time->key, time->ms, time->place.line), setting;
     const struct site_origin *origin;
 
-    time->file = policy->file[1];
-    time->line = line > 0 ? line : time->line;
+    time->place.line = line > 0 ? line : time->place.line;
     if (line > 0 || time->of_request) {
-        return time->line > 0; /* Modules make a long deadline the timeout of their requests. */
+        /* Modules use long deadlines as request timeouts on purpose. */
+        return time->place.line > 0;
     }
-    setting = seconds_setting(policy->site, time->key, time->ms);
-    origin = setting_origin(policy->site, setting);
+    setting = find_setting_with_duration_value(policy->site, time->key, time->ms);
+    origin = setting_source_location(policy->site, setting);
     if (setting >= 0) {
         snprintf(time->key, sizeof time->key, "%s", policy->site->param[setting].name);
-        time->file = origin != NULL ? origin->file : time->file;
-        time->line = origin != NULL ? origin->line : policy->table_line;
-    } else if (time->line == 0) {
-        time->line = seconds_find(source, "", time->ms, 0);
+        time->place.file = origin != NULL ? origin->file : policy->file[1];
+        time->place.line = origin != NULL ? origin->line : policy->table_line;
+    } else if (time->place.line == 0) {
+        time->place.line = find_duration_line(source, "", time->ms, 0);
     }
-    return time->line > 0;
+    return time->place.line > 0;
 }
 
-int time_units_warn(struct policy *policy, const char *source, lint_found_fn *found, void *arg)
+void time_units_warn_of_likely_ms(struct lint *lint, const char *source)
 {
+    struct policy *policy = lint->policy;
     struct host_time *time = policy->odd_time;
-    char text[BATON_ERROR_TEXT_MAX];
-    int count = 0;
 
     for (int i = 0; i < policy->n_odd_times; i++) {
         long long s = (long long)(time[i].ms / 1000);
-        bool is_new = seconds_locate(policy, source, &time[i]), hours = s >= 7200;
+        bool is_new = find_duration_source_location(policy, source, &time[i]), hours = s >= 7200;
 
-        /* One number may reach many probes and actions, and is reported once. */
+        /* One suspicious duration may be used by many probes and actions; report it only once. */
         for (int j = 0; is_new && j < i; j++) {
-            is_new = time[j].file != time[i].file || time[j].line != time[i].line ||
-                     time[j].ms != time[i].ms;
+            is_new = time[j].place.file != time[i].place.file ||
+                     time[j].place.line != time[i].place.line || time[j].ms != time[i].ms;
         }
         if (is_new) {
-            snprintf(
-                text, sizeof text,
+            lint_report_warning(
+                lint, time[i].place,
                 "%s: %lld looks like milliseconds, but times are in seconds, so this is about %lld "
                 "%s; write %.10g",
                 time[i].key, s, hours ? (s + 1800) / 3600 : (s + 30) / 60,
                 hours ? "hours" : "minutes", (double)s / 1000);
-            found(arg, time[i].file, time[i].line, text);
-            count++;
         }
     }
-    return count;
 }

@@ -5,57 +5,54 @@
 #include <stdio.h>
 #include <string.h>
 
-#define STEP_MAX  500 /* instructions between two calls of the hook */
-#define STEP_SLOW 20  /* instructions between two calls of the hook if they are slow */
+#define STEP_MAX  500 /* most instructions between two calls of the count hook */
+#define STEP_SLOW 20  /* instructions between two calls of the count hook in a slow Lua call */
 
-/* One instruction can go through all of a text, and that takes 7 ns a byte where they are zeros:
- * Lua compares from one to the next. So the hook comes the sooner the longer the texts are that
- * live. */
+/* One instruction can scan a whole string, at up to 7 ns a byte (Lua compares zero bytes one at a
+ * time). So the count hook runs more often while long strings are allocated. */
 #define LONG_TEXT  ((size_t)4 << 10)
-#define STEP_BYTES ((size_t)256 << 10) /* at most, between two calls */
+#define STEP_BYTES ((size_t)256 << 10) /* most string bytes scanned between two hook calls */
 
-/* Some instructions work long: two texts of a megabyte are compared in one. So besides the
- * instructions the processor's time is watched, where the world can tell it: after PATIENCE_MS by
- * the clock, which costs next to nothing to ask, the time that the script itself uses is counted.
- * What a single look sees is counted up to GLANCE_NS only: more was the machine, standing still.
- * Whatever makes a large block is looked at at once. */
-#define PATIENCE_MS     10
-#define GLANCE_NS       (8 * 1000000)
-#define HOLD_NS         (10 * 1000000)
-#define HOLD_SAVING_NS  (200 * 1000000)
-#define HOLD_LOADING_NS ((int64_t)1000 * 1000000)
-#define LOADING_GLANCE  256 /* instructions; they are counted one by one then */
-#define LARGE_BLOCK     ((size_t)64 << 10)
+/* Some instructions are slow, such as comparing two 1 MB strings, so CPU time is limited too if it
+ * can be measured. Measuring begins after CPU_CHECK_AFTER_MS by the cheaper clock. One sample
+ * counts for at most SAMPLE_MAX_NS, because more means that the machine stalled. A large allocation
+ * triggers a check at once. */
+#define CPU_CHECK_AFTER_MS 10
+#define SAMPLE_MAX_NS      (8 * 1000000)
+#define CPU_MAX_NS         (10 * 1000000)
+#define CPU_MAX_EXTRA_NS   (200 * 1000000)
+#define CPU_MAX_LOADING_NS ((int64_t)1000 * 1000000)
+#define LOADING_CHECK_STEP 256 /* instructions between two time checks during loading */
+#define LARGE_BLOCK        ((size_t)64 << 10)
 
-/* Who broke a limit rests so many times as long as that took. */
-#define REST_TIMES  20
-#define REST_MAX_MS 1000
+/* A policy that exceeded a limit is paused for this multiple of the time that it used. */
+#define BACKOFF_FACTOR 20
+#define BACKOFF_MAX_MS 1000
 
-static bool room_for_birth(struct policy *policy)
+static bool grow_table_location_array(struct policy *policy)
 {
-    int size = policy->size_births == 0 ? 256 : policy->size_births * 2;
+    int size = policy->size_origins == 0 ? 256 : policy->size_origins * 2;
 
-    if (policy->n_births < policy->size_births) {
+    if (policy->n_origins < policy->size_origins) {
         return true;
     }
-    if (size > HOST_BIRTHS_MAX) {
+    if (size > HOST_ORIGINS_MAX) {
         return false;
     }
-    policy->births = memory_resize(policy->births, (size_t)size * sizeof policy->births[0]);
-    policy->size_births = size;
+    policy->origins = memory_resize(policy->origins, (size_t)size * sizeof policy->origins[0]);
+    policy->size_origins = size;
     return true;
 }
 
-/* While a policy is loaded, every table is noted with the line that makes it, so that an
- * error in `{ from = "Standby", to = "Active" }` can name that line. Lua tells the
- * allocator what kind of object a new block is for. */
-static void note_birth(struct policy *policy, const void *table)
+/* Records the line that creates a table during loading, so that an error in the table can name that
+ * line. The allocator can do this because Lua passes it the type of each new object. */
+static void record_table_source_line(struct policy *policy, const void *table)
 {
     lua_Debug ar = {.source = ""};
-    struct host_birth *birth;
+    struct host_table_origin *origin;
     int level;
 
-    if (!policy->loading || policy->running == NULL || !room_for_birth(policy)) {
+    if (!policy->loading || policy->running == NULL || !grow_table_location_array(policy)) {
         return;
     }
     for (level = 0; lua_getstack(policy->running, level, &ar); level++) {
@@ -67,33 +64,33 @@ static void note_birth(struct policy *policy, const void *table)
     }
     for (int i = 0; i < policy->n_files; i++) {
         if (ar.source[0] == '@' && strcmp(ar.source + 1, policy->file[i]) == 0) {
-            birth = &policy->births[policy->n_births++];
-            *birth = (struct host_birth){
-                .table = table, .file = i, .line = ar.currentline, .pending = level == 0};
+            origin = &policy->origins[policy->n_origins++];
+            *origin = (struct host_table_origin){
+                .table = table, .place = {policy->file[i], ar.currentline}, .pending = level == 0};
             return;
         }
     }
 }
 
-/* Lua gives the instruction that makes a table the line of the word before its brace; the
- * next instruction is on the line of its first field. */
-static void settle_births(struct policy *policy, lua_State *L, lua_Debug *ar)
+/* Corrects the lines of new tables. Lua attributes the instruction that creates a table to the
+ * token before the brace, but the next instruction to the line of the first field. */
+static void correct_new_table_source_lines(struct policy *policy, lua_State *L, lua_Debug *ar)
 {
-    for (int i = policy->n_births - 1; i >= 0 && policy->births[i].pending; i--) {
+    for (int i = policy->n_origins - 1; i >= 0 && policy->origins[i].pending; i--) {
         lua_getinfo(L, "l", ar);
-        policy->births[i].line = ar->currentline;
-        policy->births[i].pending = false;
+        policy->origins[i].place.line = ar->currentline;
+        policy->origins[i].pending = false;
     }
 }
 
-/* Lua finds integer keys that differ by the right number all in one place, and moves them one by
- * one past each other when a table grows: 17 ms at this many, four times that at twice as many. */
+/* Limit on a table's hash keys. Integer keys can be chosen to collide, which makes a rehash
+ * quadratic: 17 ms for this many keys. */
 #define KEYS_MAX  8192
-#define KEY_BYTES 24 /* of a slot for a key, see Node in Lua's lobject.h */
+#define KEY_BYTES 24 /* size of a hash slot: see Node in Lua's lobject.h */
 
-/* The buffers in which functions of C build a text can be as large; in a script's own instructions
- * it is a table. */
-static bool is_crowd(lua_State *running, size_t wanted)
+/* Returns true if the allocation is a table's hash part with more than KEYS_MAX slots. String
+ * buffers of C functions can have the same size, so only allocations by Lua code count. */
+static bool is_lua_hash_table_too_large(lua_State *running, size_t wanted)
 {
     size_t slots = wanted / KEY_BYTES;
     lua_Debug ar;
@@ -103,7 +100,7 @@ static bool is_crowd(lua_State *running, size_t wanted)
            *ar.what != 'C';
 }
 
-static void find_longest(struct host_limits *limits)
+static void update_longest_string_size(struct host_limits *limits)
 {
     limits->longest = 0;
     for (int i = 0; i < limits->n_texts; i++) {
@@ -113,7 +110,7 @@ static void find_longest(struct host_limits *limits)
     }
 }
 
-static void text_lives(struct host_limits *limits, const void *block, size_t size)
+static void track_long_string(struct host_limits *limits, const void *block, size_t size)
 {
     if (limits->n_texts == limits->size_texts) {
         limits->size_texts = limits->size_texts == 0 ? 8 : 2 * limits->size_texts;
@@ -124,7 +121,7 @@ static void text_lives(struct host_limits *limits, const void *block, size_t siz
     limits->longest = size > limits->longest ? size : limits->longest;
 }
 
-static void text_dies(struct host_limits *limits, const void *block)
+static void untrack_long_string(struct host_limits *limits, const void *block)
 {
     int i;
 
@@ -132,19 +129,20 @@ static void text_dies(struct host_limits *limits, const void *block)
     }
     if (i < limits->n_texts) {
         limits->text[i] = limits->text[--limits->n_texts];
-        find_longest(limits);
+        update_longest_string_size(limits);
     }
 }
 
-static bool may_have(struct host_limits *limits, bool is_string, size_t old, size_t wanted)
+static bool is_allocation_allowed(
+    struct host_limits *limits, bool is_string, size_t old, size_t wanted)
 {
-    limits->crowded = false;
+    limits->too_many_keys = false;
     return limits->memory - old + wanted <= limits->memory_max &&
            limits->churn + (wanted - old) <= limits->churn_max &&
            (!is_string || wanted <= HOST_STRING_MAX);
 }
 
-static void count_instructions(lua_State *L, lua_Debug *ar);
+static void enforce_budget_in_count_hook(lua_State *L, lua_Debug *ar);
 
 void *limits_alloc(void *arg, void *block, size_t old_size, size_t new_size)
 {
@@ -156,44 +154,45 @@ void *limits_alloc(void *arg, void *block, size_t old_size, size_t new_size)
 
     if (new_size == 0) {
         if (old >= LONG_TEXT && limits->n_texts > 0) {
-            text_dies(limits, block);
+            untrack_long_string(limits, block);
         }
         memory_free(block);
         limits->memory -= old;
         return NULL;
     }
     if (new_size > old) {
-        if (!may_have(limits, is_text, old, new_size)) {
+        if (!is_allocation_allowed(limits, is_text, old, new_size)) {
             return NULL;
         }
-        if (block == NULL && old_size == 0 && is_crowd(policy->running, new_size)) {
-            limits->crowded = true;
+        if (block == NULL && old_size == 0 &&
+            is_lua_hash_table_too_large(policy->running, new_size)) {
+            limits->too_many_keys = true;
             return NULL;
         }
         limits->churn += new_size - old;
     }
     made = memory_resize(block, new_size);
     if (is_text && new_size >= LONG_TEXT) {
-        text_lives(limits, made, new_size);
+        track_long_string(limits, made, new_size);
     }
     limits->memory = limits->memory - old + new_size;
     if ((new_size >= LARGE_BLOCK || (is_text && new_size >= LONG_TEXT)) &&
         policy->running != NULL && !policy->loading) {
         lua_sethook(
-            policy->running, count_instructions, LUA_MASKCOUNT,
-            1); /* which is made for signals, too */
+            policy->running, enforce_budget_in_count_hook, LUA_MASKCOUNT,
+            1); /* lua_sethook is safe in the allocator: it is even async-signal-safe */
     }
     if (block == NULL && old_size == LUA_TTABLE) {
-        note_birth(policy, made);
+        record_table_source_line(policy, made);
     }
     return made;
 }
 
-/* Leave the coroutine for good. An error would be caught by each pcall on the way, and there can be
- * thousands, each of which looks through the whole stack; a yield leaves all of them at once. Where
- * none is possible C's own stack limits how many there are. Within the hook a yield returns, and
- * takes place after it. [-0, +0] MAY_THROW */
-static int leave(lua_State *L)
+/* Abandons the coroutine, by a yield if possible. An error would be caught by every enclosing
+ * pcall; there can be thousands, and each scans the whole stack. If no yield is possible, the C
+ * stack limits their number. Inside the hook, lua_yield returns and takes effect after the hook.
+ * [-0, +0] MAY_THROW */
+static int abort_coroutine_by_yield_or_error(lua_State *L)
 {
     if (lua_isyieldable(L)) {
         return lua_yield(L, 0);
@@ -202,57 +201,60 @@ static int leave(lua_State *L)
     return lua_error(L);
 }
 
-/* [-0, +0] MAY_THROW, always does but in the hook */
-static int break_off(lua_State *L)
+/* Records the first limit that the current Lua call has exceeded, and where. [-0, +0] */
+static void mark_limit_exceeded(lua_State *L, const char *why)
 {
-    struct policy *policy = host_policy(L);
-    struct host_limits *limits = &policy->limits;
+    struct host_limits *limits = &host_policy(L)->limits;
     char where[HOST_FILE_MAX + 16];
 
     if (!limits->broken) {
         limits->broken = true;
-        run_where(L, false, where, sizeof where);
-        snprintf(
-            limits->why, sizeof limits->why, "%s: used up its budget of %d instructions", where,
-            limits->instructions_max);
+        run_format_location(L, false, where, sizeof where);
+        snprintf(limits->why, sizeof limits->why, "%s: %s", where, why);
     }
-    return leave(L);
 }
 
-/* Has the script held everybody up? [-0, +0] MAY_THROW */
-static void look_at_clock(lua_State *L)
+/* Aborts a script that has exceeded its budget. [-0, +0] MAY_THROW; returns only in the hook */
+static int abort_over_budget(lua_State *L)
+{
+    char why[80];
+
+    snprintf(
+        why, sizeof why, "the policy used up its budget of %d instructions",
+        host_policy(L)->limits.instructions_max);
+    mark_limit_exceeded(L, why);
+    return abort_coroutine_by_yield_or_error(L);
+}
+
+/* Marks the current Lua call as over its limit if it has used too much CPU time. [-0, +0] */
+static void check_cpu_time(lua_State *L)
 {
     struct policy *policy = host_policy(L);
     struct host_limits *limits = &policy->limits;
     int64_t now_ms = world_now_ms(policy->world), now_ns;
 
-    if (now_ms - limits->began_ms < PATIENCE_MS || now_ms == limits->seen_ms) {
+    if (now_ms - limits->began_ms < CPU_CHECK_AFTER_MS || now_ms == limits->seen_ms) {
         return;
     }
     limits->seen_ms = now_ms;
     if (!limits->slow) {
         limits->slow = true;
-        limits->seen_ns = world_meter_ns(policy->world);
+        limits->seen_ns = world_cpu_time_ns(policy->world);
         return;
     }
-    now_ns = world_meter_ns(policy->world);
-    limits->slow_ns += now_ns - limits->seen_ns < GLANCE_NS ? now_ns - limits->seen_ns : GLANCE_NS;
+    now_ns = world_cpu_time_ns(policy->world);
+    limits->slow_ns +=
+        now_ns - limits->seen_ns < SAMPLE_MAX_NS ? now_ns - limits->seen_ns : SAMPLE_MAX_NS;
     limits->seen_ns = now_ns;
-    if (limits->slow_ns > (policy->loading ? HOLD_LOADING_NS
-                           : limits->saves ? HOLD_SAVING_NS
-                                           : HOLD_NS) &&
-        !limits->broken) {
-        char where[HOST_FILE_MAX + 16];
-
-        limits->broken = true;
-        run_where(L, false, where, sizeof where);
-        snprintf(
-            limits->why, sizeof limits->why,
-            "%s: used up its budget of time with few but slow instructions", where);
+    if (limits->slow_ns > (policy->loading      ? CPU_MAX_LOADING_NS
+                           : limits->extra_time ? CPU_MAX_EXTRA_NS
+                                                : CPU_MAX_NS)) {
+        mark_limit_exceeded(
+            L, "the policy used up its budget of CPU time with few but slow instructions");
     }
 }
 
-void limits_pace(lua_State *L)
+void limits_adjust_hook_interval(lua_State *L)
 {
     const struct host_limits *limits = &host_policy(L)->limits;
     int step = limits->slow && limits->step > STEP_SLOW ? STEP_SLOW : limits->step;
@@ -262,31 +264,31 @@ void limits_pace(lua_State *L)
     step = step < 1 ? 1 : step;
 
     if (lua_gethookcount(L) != step) {
-        lua_sethook(L, count_instructions, LUA_MASKCOUNT, step);
+        lua_sethook(L, enforce_budget_in_count_hook, LUA_MASKCOUNT, step);
     }
 }
 
-static void count_instructions(lua_State *L, lua_Debug *ar)
+static void enforce_budget_in_count_hook(lua_State *L, lua_Debug *ar)
 {
     struct policy *policy = host_policy(L);
     struct host_limits *limits = &policy->limits;
     int step = lua_gethookcount(L);
 
     if (policy->loading) {
-        settle_births(policy, L, ar);
+        correct_new_table_source_lines(policy, L, ar);
     }
     limits->left -= step;
     limits->instructions += step;
-    if (!policy->loading || limits->left % LOADING_GLANCE == 0) {
-        look_at_clock(L);
+    if (!policy->loading || limits->left % LOADING_CHECK_STEP == 0) {
+        check_cpu_time(L);
     }
-    limits_pace(L);
+    limits_adjust_hook_interval(L);
     if (limits->left < 0 || limits->broken) {
-        break_off(L);
+        abort_over_budget(L);
     }
 }
 
-void limits_watch(lua_State *L)
+void limits_install_hook(lua_State *L)
 {
     struct policy *policy = host_policy(L);
     struct host_limits *limits = &policy->limits;
@@ -296,12 +298,12 @@ void limits_watch(lua_State *L)
         limits->step = STEP_MAX;
     }
     if (limits->step < 1 || policy->loading) {
-        limits->step = 1; /* every instruction, see settle_births */
+        limits->step = 1; /* hook every instruction, to find the source lines of new tables */
     }
-    lua_sethook(L, count_instructions, LUA_MASKCOUNT, limits->step);
+    lua_sethook(L, enforce_budget_in_count_hook, LUA_MASKCOUNT, limits->step);
 }
 
-void limits_refill(struct policy *policy)
+void limits_reset_budget(struct policy *policy)
 {
     struct host_limits *limits = &policy->limits;
 
@@ -310,35 +312,35 @@ void limits_refill(struct policy *policy)
     limits->broken = false;
     limits->slow = false;
     limits->slow_ns = 0;
-    limits->saves = false;
+    limits->extra_time = false;
     limits->began_ms = world_now_ms(policy->world);
     limits->entries++;
 }
 
-void limits_charge(lua_State *L, lua_Integer n)
+void limits_charge_instructions(lua_State *L, lua_Integer n)
 {
     struct host_limits *limits = &host_policy(L)->limits;
 
-    look_at_clock(L);
+    check_cpu_time(L);
     if (n > limits->left || limits->broken) {
-        break_off(L);
+        abort_over_budget(L);
     }
     if (n > 0) {
         limits->left -= n;
     }
 }
 
-void limits_charge_texts(lua_State *L)
+void limits_charge_string_args(lua_State *L)
 {
     size_t len = 0;
 
     for (int i = lua_gettop(L); i > 0; i--) {
         len += lua_type(L, i) == LUA_TSTRING ? lua_rawlen(L, i) : 0;
     }
-    limits_charge(L, (lua_Integer)(len / LIMITS_BYTES));
+    limits_charge_instructions(L, (lua_Integer)(len / LIMITS_BYTES));
 }
 
-int64_t limits_rest_until_ms(const struct policy *policy)
+int64_t limits_backoff_until_ms(const struct policy *policy)
 {
     const struct host_limits *limits = &policy->limits;
     int64_t now_ms = world_now_ms(policy->world), took_ms = now_ms - limits->began_ms;
@@ -346,70 +348,66 @@ int64_t limits_rest_until_ms(const struct policy *policy)
     if (!limits->broken) {
         return now_ms;
     }
-    return now_ms + (took_ms < REST_MAX_MS / REST_TIMES ? took_ms * REST_TIMES : REST_MAX_MS);
+    return now_ms +
+           (took_ms < BACKOFF_MAX_MS / BACKOFF_FACTOR ? took_ms * BACKOFF_FACTOR : BACKOFF_MAX_MS);
 }
 
-void limits_say_cap(const struct host_limits *limits, char *text, size_t size)
+void limits_format_memory_error(const struct host_limits *limits, char *text, size_t size)
 {
-    if (limits->crowded) {
-        snprintf(text, size, "a table has more than %d keys besides its list", KEYS_MAX);
+    if (limits->too_many_keys) {
+        snprintf(text, size, "a table has more than %d keys outside its array part", KEYS_MAX);
     } else {
-        snprintf(text, size, "reached its memory cap of %zu bytes", limits->memory_max);
+        snprintf(text, size, "the policy reached its memory cap of %zu bytes", limits->memory_max);
     }
 }
 
-void limits_rethrow(lua_State *L, int status)
+void limits_rethrow_if_exceeded(lua_State *L, int status)
 {
-    struct policy *policy = host_policy(L);
-    struct host_limits *limits = &policy->limits;
-    char where[HOST_FILE_MAX + 16], cap[80];
+    const struct host_limits *limits = &host_policy(L)->limits;
+    char cap[80];
 
-    if (status == LUA_ERRMEM && !limits->broken) {
-        limits->broken = true;
-        run_where(L, false, where, sizeof where);
-        limits_say_cap(limits, cap, sizeof cap);
-        snprintf(limits->why, sizeof limits->why, "%s: %s", where, cap);
+    if (status == LUA_ERRMEM) {
+        limits_format_memory_error(limits, cap, sizeof cap);
+        mark_limit_exceeded(L, cap);
     }
     if (limits->broken) {
-        leave(L);
+        abort_coroutine_by_yield_or_error(L);
     }
 }
 
-static const struct host_birth *find_birth(const struct policy *policy, const void *table)
+static const struct host_table_origin *find_table_source_line(
+    const struct policy *policy, const void *table)
 {
-    /* The newest first: an address may have been used before. */
-    for (int i = policy->n_births - 1; i >= 0; i--) {
-        if (policy->births[i].table == table) {
-            return &policy->births[i];
+    /* Search the newest first, because the address of a freed table may have been reused. */
+    for (int i = policy->n_origins - 1; i >= 0; i--) {
+        if (policy->origins[i].table == table) {
+            return &policy->origins[i];
         }
     }
     return NULL;
 }
 
-bool limits_birth(lua_State *L, int index, const char **file, int *line)
+struct host_location limits_find_table_location(lua_State *L, int index)
 {
-    struct policy *policy = host_policy(L);
-    const struct host_birth *birth = find_birth(policy, lua_topointer(L, index));
+    const struct policy *policy = host_policy(L);
+    const struct host_table_origin *origin =
+        find_table_source_line(policy, lua_topointer(L, index));
 
-    if (birth == NULL) {
-        return false;
-    }
-    *file = policy->file[birth->file];
-    *line = birth->line;
-    return true;
+    return origin != NULL ? origin->place : (struct host_location){policy->file[1], 0};
 }
 
-void limits_adopt(lua_State *L, int index, int copy)
+void limits_copy_table_source_line(lua_State *L, int index, int copy)
 {
     struct policy *policy = host_policy(L);
-    const struct host_birth *birth = find_birth(policy, lua_topointer(L, index));
+    const struct host_table_origin *origin =
+        find_table_source_line(policy, lua_topointer(L, index));
 
-    if (birth != NULL) {
-        struct host_birth adopted = *birth; /* making room moves it */
+    if (origin != NULL) {
+        struct host_table_origin copied = *origin; /* copied, because growing the array moves it */
 
-        adopted.table = lua_topointer(L, copy);
-        if (room_for_birth(policy)) {
-            policy->births[policy->n_births++] = adopted;
+        copied.table = lua_topointer(L, copy);
+        if (grow_table_location_array(policy)) {
+            policy->origins[policy->n_origins++] = copied;
         }
     }
 }

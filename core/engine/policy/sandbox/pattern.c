@@ -6,18 +6,18 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MEMBER_COST 32 /* instructions that a class or a range in a set counts for */
+#define MEMBER_COST 32 /* instructions charged for a class or a range in a set */
 
-/* ---- Bytes ------------------------------------------------------------------------------- */
+/* ---- Character classes --------------------------------------------------------------------- */
 
-static void set_add(struct pattern_set *set, uint8_t byte)
+static void add_byte_to_set(struct pattern_set *set, uint8_t byte)
 {
     set->bits[byte / 32] |= (uint32_t)1 << (byte % 32);
 }
 
-bool pattern_class_has(uint8_t letter, uint8_t byte)
+bool pattern_is_byte_in_class(uint8_t letter, uint8_t byte)
 {
-    int c = byte < 0x80 ? byte : 0; /* the machine's locale has no say */
+    int c = byte < 0x80 ? byte : 0; /* ASCII only, independent of the locale */
     bool in;
 
     switch (tolower(letter)) {
@@ -69,12 +69,12 @@ struct parser {
     size_t len, at;
 };
 
-static bool sees(const struct parser *parser, size_t ahead, char byte)
+static bool is_pattern_byte_at_offset(const struct parser *parser, size_t ahead, char byte)
 {
     return parser->at + ahead < parser->len && parser->text[parser->at + ahead] == byte;
 }
 
-static struct pattern_item *add_item(struct parser *parser, enum pattern_kind kind)
+static struct pattern_item *add_pattern_item(struct parser *parser, enum pattern_kind kind)
 {
     struct pattern *pattern = parser->pattern;
     struct pattern_item *item = &pattern->item[pattern->n_items++];
@@ -84,46 +84,46 @@ static struct pattern_item *add_item(struct parser *parser, enum pattern_kind ki
     return item;
 }
 
-/* What is left of the text is of no interest then: no match gets beyond this item. */
-static void add_wrong(struct parser *parser, const char *words)
+/* Adds a pattern item that raises the error `words`, and stops parsing: no match gets past it. */
+static void add_pattern_error_item(struct parser *parser, const char *words)
 {
-    add_item(parser, ITEM_WRONG);
+    add_pattern_item(parser, ITEM_ERROR);
     snprintf(parser->pattern->wrong, sizeof parser->pattern->wrong, "%s", words);
     parser->at = parser->len;
 }
 
-/* Members of a set, between its brackets. The byte at `end` is the closing one. */
-static void fill_set(struct parser *parser, struct pattern_set *set, size_t from, size_t end)
+/* Adds the members between a set's brackets to `set`. `end` is the index of the closing bracket. */
+static void add_set_members(struct parser *parser, struct pattern_set *set, size_t from, size_t end)
 {
     const char *text = parser->text;
 
     for (size_t i = from; i < end; i++) {
         if (text[i] == '%') {
-            limits_charge(parser->L, MEMBER_COST);
+            limits_charge_instructions(parser->L, MEMBER_COST);
             i++;
             for (int byte = 0; byte <= UINT8_MAX; byte++) {
-                if (pattern_class_has((uint8_t)text[i], (uint8_t)byte)) {
-                    set_add(set, (uint8_t)byte);
+                if (pattern_is_byte_in_class((uint8_t)text[i], (uint8_t)byte)) {
+                    add_byte_to_set(set, (uint8_t)byte);
                 }
             }
         } else if (i + 2 < end && text[i + 1] == '-') {
-            limits_charge(parser->L, MEMBER_COST);
+            limits_charge_instructions(parser->L, MEMBER_COST);
             for (int byte = (uint8_t)text[i]; byte <= (uint8_t)text[i + 2]; byte++) {
-                set_add(set, (uint8_t)byte);
+                add_byte_to_set(set, (uint8_t)byte);
             }
             i += 2;
         } else {
-            set_add(set, (uint8_t)text[i]);
+            add_byte_to_set(set, (uint8_t)text[i]);
         }
     }
 }
 
-/* A set that begins at the parser's place. A bracket that is its first member, or comes
- * after a '%', does not end it. */
-static bool parse_set(struct parser *parser, uint32_t *index)
+/* Parses the set at the current position. A ']' does not end the set if it is the first member or
+ * follows a '%'. */
+static bool parse_character_set(struct parser *parser, uint32_t *index)
 {
     struct pattern *pattern = parser->pattern;
-    bool inverse = sees(parser, 1, '^');
+    bool inverse = is_pattern_byte_at_offset(parser, 1, '^');
     size_t first = parser->at + (inverse ? 2 : 1), end;
     struct pattern_set *set;
 
@@ -136,14 +136,14 @@ static bool parse_set(struct parser *parser, uint32_t *index)
         }
     }
     if (end >= parser->len) {
-        add_wrong(parser, "malformed pattern (missing ']')");
+        add_pattern_error_item(parser, "malformed pattern (missing ']')");
         return false;
     }
     *index = pattern->n_sets++;
     assert(pattern->n_sets <= pattern->sets_max);
     set = &pattern->set[*index];
     *set = (struct pattern_set){{0}};
-    fill_set(parser, set, first, end);
+    add_set_members(parser, set, first, end);
     for (int i = 0; inverse && i < 8; i++) {
         set->bits[i] = ~set->bits[i];
     }
@@ -151,32 +151,32 @@ static bool parse_set(struct parser *parser, uint32_t *index)
     return true;
 }
 
-static enum pattern_repeat parse_repeat(struct parser *parser)
+static enum pattern_repeat parse_repeat_suffix(struct parser *parser)
 {
-    enum pattern_repeat repeat = sees(parser, 0, '?')   ? REPEAT_MAYBE
-                                 : sees(parser, 0, '*') ? REPEAT_ANY
-                                 : sees(parser, 0, '+') ? REPEAT_SOME
-                                 : sees(parser, 0, '-') ? REPEAT_FEW
-                                                        : REPEAT_ONCE;
+    enum pattern_repeat repeat = is_pattern_byte_at_offset(parser, 0, '?')   ? REPEAT_MAYBE
+                                 : is_pattern_byte_at_offset(parser, 0, '*') ? REPEAT_ANY
+                                 : is_pattern_byte_at_offset(parser, 0, '+') ? REPEAT_SOME
+                                 : is_pattern_byte_at_offset(parser, 0, '-') ? REPEAT_FEW
+                                                                             : REPEAT_ONCE;
 
     parser->at += repeat != REPEAT_ONCE;
     return repeat;
 }
 
-/* One byte of the subject, perhaps repeated. */
-static void parse_single(struct parser *parser)
+/* Parses an item that matches one byte, with its optional repetition suffix. */
+static void parse_single_byte_item(struct parser *parser)
 {
     char c = parser->text[parser->at];
     struct pattern_item item = {.kind = ITEM_BYTE, .byte = (uint8_t)c};
 
     if (c == '[') {
         item.kind = ITEM_SET;
-        if (!parse_set(parser, &item.index)) {
+        if (!parse_character_set(parser, &item.index)) {
             return;
         }
     } else if (c == '%') {
         if (parser->at + 1 == parser->len) {
-            add_wrong(parser, "malformed pattern (ends with '%')");
+            add_pattern_error_item(parser, "malformed pattern (ends with '%')");
             return;
         }
         item.kind = ITEM_CLASS;
@@ -186,38 +186,38 @@ static void parse_single(struct parser *parser)
         item.kind = c == '.' ? ITEM_ANY : ITEM_BYTE;
         parser->at++;
     }
-    item.repeat = parse_repeat(parser);
-    *add_item(parser, item.kind) = item;
+    item.repeat = parse_repeat_suffix(parser);
+    *add_pattern_item(parser, item.kind) = item;
 }
 
-static void parse_balance(struct parser *parser)
+static void parse_balanced_match(struct parser *parser)
 {
     struct pattern_item *item;
 
     if (parser->at + 3 >= parser->len) {
-        add_wrong(parser, "malformed pattern (missing arguments to '%b')");
+        add_pattern_error_item(parser, "malformed pattern (missing arguments to '%b')");
         return;
     }
-    item = add_item(parser, ITEM_BALANCE);
+    item = add_pattern_item(parser, ITEM_BALANCE);
     item->byte = (uint8_t)parser->text[parser->at + 2];
     item->closer = (uint8_t)parser->text[parser->at + 3];
     parser->at += 4;
 }
 
-static void parse_frontier(struct parser *parser)
+static void parse_frontier_pattern(struct parser *parser)
 {
     uint32_t index;
 
     parser->at += 2;
-    if (!sees(parser, 0, '[')) {
-        add_wrong(parser, "missing '[' after '%f' in pattern");
-    } else if (parse_set(parser, &index)) {
-        add_item(parser, ITEM_FRONTIER)->index = index;
+    if (!is_pattern_byte_at_offset(parser, 0, '[')) {
+        add_pattern_error_item(parser, "missing '[' after '%f' in pattern");
+    } else if (parse_character_set(parser, &index)) {
+        add_pattern_item(parser, ITEM_FRONTIER)->index = index;
     }
 }
 
-/* The same text again that a finished capture took. A position is no text. */
-static void parse_again(struct parser *parser)
+/* Parses a back-reference, %1 to %9. A reference to a position capture never matches. */
+static void parse_back_reference(struct parser *parser)
 {
     const struct pattern *pattern = parser->pattern;
     int number = parser->text[parser->at + 1] - '0';
@@ -226,47 +226,48 @@ static void parse_again(struct parser *parser)
     if (number < 1 || number > pattern->n_captures ||
         pattern->capture[number - 1].kind == CAPTURE_OPEN) {
         snprintf(words, sizeof words, "invalid capture index %%%d", number);
-        add_wrong(parser, words);
+        add_pattern_error_item(parser, words);
     } else if (pattern->capture[number - 1].kind == CAPTURE_POSITION) {
-        add_item(parser, ITEM_NEVER);
+        add_pattern_item(parser, ITEM_NEVER);
         parser->at += 2;
     } else {
-        add_item(parser, ITEM_AGAIN)->index = (uint32_t)number - 1;
+        add_pattern_item(parser, ITEM_BACKREF)->index = (uint32_t)number - 1;
         parser->at += 2;
     }
 }
 
-static void parse_open(struct parser *parser)
+static void parse_capture_open(struct parser *parser)
 {
     struct pattern *pattern = parser->pattern;
-    bool position = sees(parser, 1, ')');
+    bool position = is_pattern_byte_at_offset(parser, 1, ')');
 
     if (pattern->n_captures == PATTERN_CAPTURES_MAX) {
-        add_wrong(parser, "too many captures");
+        add_pattern_error_item(parser, "too many captures");
         return;
     }
-    add_item(parser, position ? ITEM_POSITION : ITEM_OPEN)->index = (uint32_t)pattern->n_captures;
+    add_pattern_item(parser, position ? ITEM_POSITION : ITEM_OPEN)->index =
+        (uint32_t)pattern->n_captures;
     pattern->capture[pattern->n_captures++] =
         (struct pattern_capture){.kind = position ? CAPTURE_POSITION : CAPTURE_OPEN};
     parser->at += position ? 2 : 1;
 }
 
-static void parse_close(struct parser *parser)
+static void parse_capture_close(struct parser *parser)
 {
     struct pattern *pattern = parser->pattern;
 
     for (int i = pattern->n_captures - 1; i >= 0; i--) {
         if (pattern->capture[i].kind == CAPTURE_OPEN) {
             pattern->capture[i].kind = CAPTURE_SPAN;
-            add_item(parser, ITEM_CLOSE)->index = (uint32_t)i;
+            add_pattern_item(parser, ITEM_CLOSE)->index = (uint32_t)i;
             parser->at++;
             return;
         }
     }
-    add_wrong(parser, "invalid pattern capture");
+    add_pattern_error_item(parser, "invalid pattern capture");
 }
 
-static void parse_item(struct parser *parser)
+static void parse_pattern_item(struct parser *parser)
 {
     char c = parser->text[parser->at];
     char next = '\0';
@@ -275,25 +276,25 @@ static void parse_item(struct parser *parser)
         next = parser->text[parser->at + 1];
     }
     if (c == '(') {
-        parse_open(parser);
+        parse_capture_open(parser);
     } else if (c == ')') {
-        parse_close(parser);
+        parse_capture_close(parser);
     } else if (c == '$' && parser->at + 1 == parser->len) {
-        add_item(parser, ITEM_LAST);
+        add_pattern_item(parser, ITEM_LAST);
         parser->at++;
     } else if (c == '%' && next == 'b') {
-        parse_balance(parser);
+        parse_balanced_match(parser);
     } else if (c == '%' && next == 'f') {
-        parse_frontier(parser);
+        parse_frontier_pattern(parser);
     } else if (c == '%' && next >= '0' && next <= '9') {
-        parse_again(parser);
+        parse_back_reference(parser);
     } else {
-        parse_single(parser);
+        parse_single_byte_item(parser);
     }
 }
 
-/* Room for what `text` can need at most. [-0, +1] MAY_THROW */
-static struct pattern *pattern_make_room(lua_State *L, const char *text, size_t len)
+/* Allocates a pattern that is large enough for the compiled form of `text`. [-0, +1] MAY_THROW */
+static struct pattern *allocate_pattern(lua_State *L, const char *text, size_t len)
 {
     size_t sets = 0, choices = 0;
     struct pattern *pattern;
@@ -317,24 +318,24 @@ static struct pattern *pattern_make_room(lua_State *L, const char *text, size_t 
     return pattern;
 }
 
-struct pattern *pattern_push(lua_State *L, const char *text, size_t len, bool anchors)
+struct pattern *pattern_compile(lua_State *L, const char *text, size_t len, bool anchors)
 {
     struct parser parser = {.L = L, .text = text, .len = len};
 
     if (len > HOST_STRING_MAX) {
         luaL_error(L, "pattern too long");
     }
-    limits_charge(L, (lua_Integer)len / 2 + 1);
-    parser.pattern = pattern_make_room(L, text, len);
+    limits_charge_instructions(L, (lua_Integer)len / 2 + 1);
+    parser.pattern = allocate_pattern(L, text, len);
     if (anchors && len > 0 && text[0] == '^') {
         parser.pattern->anchored = true;
         parser.at = 1;
     }
     while (parser.at < len) {
-        parse_item(&parser);
+        parse_pattern_item(&parser);
     }
     if (parser.pattern->wrong[0] == '\0') {
-        add_item(&parser, ITEM_DONE);
+        add_pattern_item(&parser, ITEM_DONE);
     }
     return parser.pattern;
 }

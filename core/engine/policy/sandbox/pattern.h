@@ -1,15 +1,13 @@
-/* Patterns of the Lua reference manual (§6.4.1), matched in steps that count.
+/* Lua patterns (reference manual §6.4.1), with every matching step charged to the budget.
  *
- * A pattern is compiled into a row of items and lives in one userdata, with all the room that
- * a search needs: nothing is allocated then and no function calls itself. A match goes along
- * the row from left to right. An item that could take more or less of the subject leaves a
- * choice behind; after a mismatch, the match goes on from the last choice. Choices are one
- * item's each and die when the match goes back beyond them, so there are never more than
- * there are repeated items, and the captures before one are as they were when it was made.
+ * A pattern is compiled into an array of items in one userdata, which includes all the memory that
+ * a search needs. A search therefore neither allocates nor recurses. It matches the items from left
+ * to right. An item that could match more or fewer bytes pushes a choice point, and a mismatch
+ * backtracks to the latest one. Each repeated item has at most one choice point at a time, and the
+ * captures before a choice point stay unchanged while it exists.
  *
- * As in Lua's own library, what is wrong with a pattern is raised when a match gets there.
- * Positions count from 0. Functions are marked as in host.h.
- */
+ * As in Lua's own library, an error in a pattern is raised only when a match reaches it. Positions
+ * count from 0. host.h explains MAY_THROW and the stack effects. */
 #ifndef BATON_ENGINE_POLICY_SANDBOX_PATTERN_H
 #define BATON_ENGINE_POLICY_SANDBOX_PATTERN_H
 
@@ -18,19 +16,19 @@
 #define PATTERN_CAPTURES_MAX 32
 
 enum pattern_kind {
-    ITEM_BYTE, /* these four take one byte, and may be repeated */
+    ITEM_BYTE, /* BYTE, ANY, CLASS and SET match one byte, and may be repeated */
     ITEM_ANY,
     ITEM_CLASS,
     ITEM_SET,
     ITEM_BALANCE,
     ITEM_FRONTIER,
-    ITEM_AGAIN, /* what a capture took */
-    ITEM_NEVER, /* matches nothing */
+    ITEM_BACKREF, /* %1 to %9: the text of an earlier capture */
+    ITEM_NEVER,   /* a pattern item that never matches */
     ITEM_OPEN,
     ITEM_CLOSE,
     ITEM_POSITION,
-    ITEM_LAST, /* the end of the subject */
-    ITEM_WRONG,
+    ITEM_LAST, /* $: the end of the subject */
+    ITEM_ERROR,
     ITEM_DONE,
 };
 
@@ -44,8 +42,8 @@ enum pattern_repeat {
 
 struct pattern_item {
     uint8_t kind, repeat;
-    uint8_t byte, closer; /* BYTE, BALANCE; the letter of a CLASS */
-    uint32_t index;       /* of a set or a capture */
+    uint8_t byte, closer; /* byte of a BYTE, delimiters of a BALANCE, letter of a CLASS */
+    uint32_t index;       /* index of the item's set or capture */
 };
 
 struct pattern_set {
@@ -54,7 +52,7 @@ struct pattern_set {
 
 struct pattern_choice {
     uint32_t item;
-    size_t least, at; /* what the item has taken ends at `at`, and could at `least` */
+    size_t least, at; /* end of the item's shortest allowed match, and of its current match */
 };
 
 struct pattern_capture {
@@ -71,41 +69,40 @@ struct pattern {
     int n_captures;
     uint32_t n_items, n_sets, n_choices;
     uint32_t items_max, sets_max, choices_max;
-    struct pattern_item *item; /* these three in the same userdata */
+    struct pattern_item *item; /* `item`, `set` and `choice` point into the pattern's userdata */
     struct pattern_set *set;
     struct pattern_choice *choice;
-    char wrong[48]; /* said at ITEM_WRONG */
+    char wrong[48]; /* error message that ITEM_ERROR raises */
     struct pattern_capture capture[PATTERN_CAPTURES_MAX];
 };
 
 /* ---- pattern.c --------------------------------------------------------------------------- */
 
-/* Compile. A '^' at the beginning is an anchor if `anchors`, else a byte like others. The
- * text is not needed afterwards. [-0, +1] MAY_THROW */
-struct pattern *pattern_push(lua_State *L, const char *text, size_t len, bool anchors);
-/* Is the byte in the class `%letter`? The machine's locale has no say. `%z`, the zero, is not
- * in the manual any more, but stock Lua has it still. */
-bool pattern_class_has(uint8_t letter, uint8_t byte);
+/* Compiles a pattern and pushes it. A leading '^' is an anchor if `anchors`, and otherwise a
+ * literal. `text` is not needed afterwards. [-0, +1] MAY_THROW */
+struct pattern *pattern_compile(lua_State *L, const char *text, size_t len, bool anchors);
+/* Returns true if `byte` is in the class `%letter`, regardless of the locale. `%z` (the zero byte)
+ * is no longer in the Lua manual, but stock Lua still supports it. */
+bool pattern_is_byte_in_class(uint8_t letter, uint8_t byte);
 
-/* ---- pattern_search.c
- * ---------------------------------------------------------------------------- */
+/* ---- pattern_search.c -------------------------------------------------------------------- */
 
 #define SEARCH_NOWHERE SIZE_MAX
 
 struct search {
     struct pattern *pattern;
-    const char *subject; /* both of the caller, who keeps them alive */
+    const char *subject; /* the caller keeps `pattern` and `subject` alive */
     size_t len;
-    size_t from, to; /* of the match that was found last */
+    size_t from, to; /* start and end of the last match */
 };
 
-/* The first match that begins at `start` or later (there only, if anchored) and does not end
- * at `not_to`; SEARCH_NOWHERE: it may end anywhere. [-0, +0] MAY_THROW */
+/* Finds the first match at or after `start` (only at `start` if anchored) that does not end at
+ * `not_to`. With SEARCH_NOWHERE the match may end anywhere. [-0, +0] MAY_THROW */
 bool pattern_search_find(lua_State *L, struct search *search, size_t start, size_t not_to);
-/* A capture of the match, from 0; the first is the whole match if there are none.
- * [-0, +1] MAY_THROW */
+/* Pushes capture `index` (from 0) of the last match, or the whole match if the pattern has no
+ * captures. [-0, +1] MAY_THROW */
 void pattern_search_push_capture(lua_State *L, const struct search *search, int index);
-/* All of them: how many. [-0, +result] MAY_THROW */
+/* Pushes all captures of the last match, and returns their number. [-0, +result] MAY_THROW */
 int pattern_search_push_captures(lua_State *L, const struct search *search);
 
 #endif

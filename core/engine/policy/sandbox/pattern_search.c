@@ -4,19 +4,19 @@
 #include <lauxlib.h>
 #include <string.h>
 
-#define CHARGE_STEPS 256 /* that are counted together */
+#define CHARGE_STEPS 256 /* matching steps are charged to the budget in batches of this size */
 
 struct run {
     lua_State *L;
     struct pattern *pattern;
     const char *subject;
     size_t len;
-    size_t steps; /* not yet charged */
+    size_t steps; /* matching steps not yet charged to the budget */
 };
 
-static void charge(struct run *run)
+static void charge_search_steps(struct run *run)
 {
-    limits_charge(run->L, (lua_Integer)run->steps);
+    limits_charge_instructions(run->L, (lua_Integer)run->steps);
     run->steps = 0;
 }
 
@@ -24,22 +24,22 @@ static void count_search_steps(struct run *run, size_t steps)
 {
     run->steps += steps;
     if (run->steps >= CHARGE_STEPS) {
-        charge(run);
+        charge_search_steps(run);
     }
 }
 
-/* Before the beginning and after the end there is a zero. */
-static uint8_t byte_at(const struct run *run, size_t at)
+/* Returns the subject's byte at `at`, or 0 outside the subject. */
+static uint8_t get_byte_at(const struct run *run, size_t at)
 {
     return at < run->len ? (uint8_t)run->subject[at] : 0;
 }
 
-static bool has(const struct pattern_set *set, uint8_t byte)
+static bool is_byte_in_set(const struct pattern_set *set, uint8_t byte)
 {
     return (set->bits[byte / 32] >> (byte % 32)) & 1;
 }
 
-static bool fits(const struct run *run, const struct pattern_item *item, size_t at)
+static bool item_matches_byte(const struct run *run, const struct pattern_item *item, size_t at)
 {
     uint8_t byte;
 
@@ -51,15 +51,16 @@ static bool fits(const struct run *run, const struct pattern_item *item, size_t 
     case ITEM_BYTE:
         return byte == item->byte;
     case ITEM_CLASS:
-        return pattern_class_has(item->byte, byte);
+        return pattern_is_byte_in_class(item->byte, byte);
     case ITEM_SET:
-        return has(&run->pattern->set[item->index], byte);
+        return is_byte_in_set(&run->pattern->set[item->index], byte);
     default:
         return true;
     }
 }
 
-static void leave_choice(struct run *run, const struct pattern_item *item, size_t least, size_t at)
+static void push_backtrack_point(
+    struct run *run, const struct pattern_item *item, size_t least, size_t at)
 {
     struct pattern *pattern = run->pattern;
 
@@ -68,20 +69,20 @@ static void leave_choice(struct run *run, const struct pattern_item *item, size_
         (struct pattern_choice){.item = (uint32_t)(item - pattern->item), .least = least, .at = at};
 }
 
-/* One byte, or as many as the item's repeat says at first. */
-static bool search_take(struct run *run, const struct pattern_item *item, size_t *at)
+/* Matches a repeated pattern item (greedily, or lazily for '-'), and saves a backtrack point. */
+static bool match_repeated_item(struct run *run, const struct pattern_item *item, size_t *at)
 {
     size_t least = *at, most = *at;
 
     if (item->repeat == REPEAT_ONCE) {
         *at += 1;
-        return fits(run, item, *at - 1);
+        return item_matches_byte(run, item, *at - 1);
     }
     if (item->repeat == REPEAT_FEW) {
-        leave_choice(run, item, least, most);
+        push_backtrack_point(run, item, least, most);
         return true;
     }
-    while (fits(run, item, most) && !(item->repeat == REPEAT_MAYBE && most > least)) {
+    while (item_matches_byte(run, item, most) && !(item->repeat == REPEAT_MAYBE && most > least)) {
         most++;
         count_search_steps(run, 1);
     }
@@ -89,24 +90,24 @@ static bool search_take(struct run *run, const struct pattern_item *item, size_t
         return false;
     }
     if (most > least) {
-        leave_choice(run, item, least, most);
+        push_backtrack_point(run, item, least, most);
     }
     *at = most;
     return true;
 }
 
-static bool take_balance(struct run *run, const struct pattern_item *item, size_t *at)
+static bool match_balanced(struct run *run, const struct pattern_item *item, size_t *at)
 {
     size_t depth = 1;
 
-    if (*at >= run->len || byte_at(run, *at) != item->byte) {
+    if (*at >= run->len || get_byte_at(run, *at) != item->byte) {
         return false;
     }
     for (size_t i = *at + 1; i < run->len; i++) {
         count_search_steps(run, 1);
-        if (byte_at(run, i) == item->closer) {
+        if (get_byte_at(run, i) == item->closer) {
             depth--;
-        } else if (byte_at(run, i) == item->byte) {
+        } else if (get_byte_at(run, i) == item->byte) {
             depth++;
         }
         if (depth == 0) {
@@ -117,7 +118,7 @@ static bool take_balance(struct run *run, const struct pattern_item *item, size_
     return false;
 }
 
-static bool take_again(struct run *run, const struct pattern_item *item, size_t *at)
+static bool match_back_reference(struct run *run, const struct pattern_item *item, size_t *at)
 {
     const struct pattern_capture *capture = &run->pattern->capture[item->index];
     size_t len = capture->to - capture->from;
@@ -131,14 +132,15 @@ static bool take_again(struct run *run, const struct pattern_item *item, size_t 
     return true;
 }
 
-static bool at_frontier(const struct run *run, const struct pattern_item *item, size_t at)
+static bool is_at_frontier(const struct run *run, const struct pattern_item *item, size_t at)
 {
     const struct pattern_set *set = &run->pattern->set[item->index];
 
-    return !has(set, at > 0 ? byte_at(run, at - 1) : 0) && has(set, byte_at(run, at));
+    return !is_byte_in_set(set, at > 0 ? get_byte_at(run, at - 1) : 0) &&
+           is_byte_in_set(set, get_byte_at(run, at));
 }
 
-static bool pass(struct run *run, const struct pattern_item *item, size_t *at)
+static bool match_pattern_item(struct run *run, const struct pattern_item *item, size_t *at)
 {
     struct pattern_capture *capture = run->pattern->capture;
 
@@ -151,26 +153,26 @@ static bool pass(struct run *run, const struct pattern_item *item, size_t *at)
         capture[item->index].to = *at;
         return true;
     case ITEM_BALANCE:
-        return take_balance(run, item, at);
+        return match_balanced(run, item, at);
     case ITEM_FRONTIER:
-        return at_frontier(run, item, *at);
-    case ITEM_AGAIN:
-        return take_again(run, item, at);
+        return is_at_frontier(run, item, *at);
+    case ITEM_BACKREF:
+        return match_back_reference(run, item, at);
     case ITEM_NEVER:
         return false;
     case ITEM_LAST:
         return *at == run->len;
-    case ITEM_WRONG:
-        charge(run);
+    case ITEM_ERROR:
+        charge_search_steps(run);
         luaL_error(run->L, "%s", run->pattern->wrong);
         return false;
     default:
-        return search_take(run, item, at);
+        return match_repeated_item(run, item, at);
     }
 }
 
-/* To the last choice that is left: a byte less, or with '-' one more. NULL: there is none. */
-static const struct pattern_item *go_back(struct run *run, size_t *at)
+/* Backtracks: retries the last repetition with one byte less ('-': more). NULL if none is left. */
+static const struct pattern_item *backtrack_match(struct run *run, size_t *at)
 {
     struct pattern *pattern = run->pattern;
 
@@ -179,7 +181,7 @@ static const struct pattern_item *go_back(struct run *run, size_t *at)
         const struct pattern_item *item = &pattern->item[choice->item];
 
         count_search_steps(run, 1);
-        if (item->repeat == REPEAT_FEW && fits(run, item, choice->at)) {
+        if (item->repeat == REPEAT_FEW && item_matches_byte(run, item, choice->at)) {
             *at = ++choice->at;
             return item;
         }
@@ -192,7 +194,7 @@ static const struct pattern_item *go_back(struct run *run, size_t *at)
     return NULL;
 }
 
-static bool match_at(struct run *run, size_t from, size_t *to)
+static bool match_pattern_at(struct run *run, size_t from, size_t *to)
 {
     const struct pattern_item *item = run->pattern->item;
     size_t at = from;
@@ -200,8 +202,8 @@ static bool match_at(struct run *run, size_t from, size_t *to)
     run->pattern->n_choices = 0;
     while (item->kind != ITEM_DONE) {
         count_search_steps(run, 1);
-        if (!pass(run, item, &at)) {
-            item = go_back(run, &at);
+        if (!match_pattern_item(run, item, &at)) {
+            item = backtrack_match(run, &at);
             if (item == NULL) {
                 return false;
             }
@@ -212,9 +214,9 @@ static bool match_at(struct run *run, size_t from, size_t *to)
     return true;
 }
 
-/* The first place from `start` on at which a match can begin. Quoting a script searches tens of
- * kilobytes for one byte, which must not use up the time of a policy on a slow machine. */
-static size_t skip_to_first_byte(struct run *run, size_t start)
+/* Returns the first position from `start` on at which a match can begin. Quoting a script searches
+ * tens of kilobytes for one byte, which must not exhaust the budget on a slow machine. */
+static size_t skip_to_possible_match_start(struct run *run, size_t start)
 {
     const struct pattern_item *first = run->pattern->item;
     const char *found;
@@ -236,9 +238,9 @@ bool pattern_search_find(lua_State *L, struct search *search, size_t start, size
     bool found = false;
 
     for (; start <= search->len && !found; start++) {
-        start = skip_to_first_byte(&run, start);
+        start = skip_to_possible_match_start(&run, start);
         count_search_steps(&run, 1);
-        if (match_at(&run, start, &search->to) && search->to != not_to) {
+        if (match_pattern_at(&run, start, &search->to) && search->to != not_to) {
             search->from = start;
             found = true;
         }
@@ -246,11 +248,9 @@ bool pattern_search_find(lua_State *L, struct search *search, size_t start, size
             break;
         }
     }
-    charge(&run);
+    charge_search_steps(&run);
     return found;
 }
-
-/* ---- Captures ------------------------------------------------------------------------------ */
 
 void pattern_search_push_capture(lua_State *L, const struct search *search, int index)
 {

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CATCH_COST 200 /* instructions: Lua looks through the whole stack to see how deep it is */
+#define CATCH_COST 200 /* instructions charged for a caught error: Lua scans the whole stack */
 
 /* ---- Errors ------------------------------------------------------------------------ */
 
-static int raise_error(lua_State *L)
+static int sandbox_error(lua_State *L)
 {
     int level = (int)luaL_optinteger(L, 2, 1);
 
@@ -23,7 +23,7 @@ static int raise_error(lua_State *L)
     return lua_error(L);
 }
 
-static int raise_unless(lua_State *L)
+static int sandbox_assert(lua_State *L)
 {
     if (lua_toboolean(L, 1)) {
         return lua_gettop(L);
@@ -32,15 +32,10 @@ static int raise_unless(lua_State *L)
     lua_remove(L, 1);
     lua_pushliteral(L, "assertion failed!");
     lua_settop(L, 1);
-    if (lua_type(L, 1) == LUA_TSTRING) {
-        luaL_where(L, 1);
-        lua_insert(L, 1);
-        lua_concat(L, 2);
-    }
-    return lua_error(L);
+    return sandbox_error(L);
 }
 
-bool sandbox_deliberate(lua_State *L, int level)
+bool sandbox_is_from_error_or_assert(lua_State *L, int level)
 {
     lua_Debug ar;
     lua_CFunction function;
@@ -51,16 +46,16 @@ bool sandbox_deliberate(lua_State *L, int level)
     lua_getinfo(L, "f", &ar);
     function = lua_tocfunction(L, -1);
     lua_pop(L, 1);
-    return function == raise_error || function == raise_unless ||
-           (function != NULL && wait_passes_on(L, function));
+    return function == sandbox_error || function == sandbox_assert ||
+           (function != NULL && wait_is_rethrowing_script_error(L, function));
 }
 
-/* As in Lua's own library, but what is thrown for a limit goes on through. */
-static int end_pcall(lua_State *L, int status, lua_KContext extra)
+/* Finishes pcall like Lua's own library, but does not catch the error for an exceeded limit. */
+static int finish_pcall(lua_State *L, int status, lua_KContext extra)
 {
-    limits_rethrow(L, status);
+    limits_rethrow_if_exceeded(L, status);
     if (status != LUA_OK && status != LUA_YIELD) {
-        limits_charge(L, CATCH_COST);
+        limits_charge_instructions(L, CATCH_COST);
         lua_pushboolean(L, 0);
         lua_pushvalue(L, -2);
         return 2;
@@ -68,17 +63,17 @@ static int end_pcall(lua_State *L, int status, lua_KContext extra)
     return lua_gettop(L) - (int)extra;
 }
 
-static int protected_call(lua_State *L)
+static int sandbox_pcall(lua_State *L)
 {
     luaL_checkany(L, 1);
     lua_pushboolean(L, 1);
     lua_insert(L, 1);
-    return end_pcall(L, lua_pcallk(L, lua_gettop(L) - 2, LUA_MULTRET, 0, 0, end_pcall), 0);
+    return finish_pcall(L, lua_pcallk(L, lua_gettop(L) - 2, LUA_MULTRET, 0, 0, finish_pcall), 0);
 }
 
-/* The message handler; upvalue: the policy's. Lua calls it while the count hook that has
- * thrown still keeps all hooks off, so a script must not run then: it could not be stopped. */
-static int handle(lua_State *L)
+/* Calls the policy's xpcall message handler (the upvalue), unless a limit was exceeded. Hooks are
+ * disabled while the count hook throws, so a script that ran then could not be stopped. */
+static int call_message_handler(lua_State *L)
 {
     if (!host_policy(L)->limits.broken) {
         lua_pushvalue(L, lua_upvalueindex(1));
@@ -88,28 +83,29 @@ static int handle(lua_State *L)
     return 1;
 }
 
-static int protected_call_with(lua_State *L)
+static int sandbox_xpcall(lua_State *L)
 {
     int n = lua_gettop(L);
 
     luaL_checktype(L, 2, LUA_TFUNCTION);
     lua_pushvalue(L, 2);
-    lua_pushcclosure(L, handle, 1);
+    lua_pushcclosure(L, call_message_handler, 1);
     lua_replace(L, 2);
     lua_pushboolean(L, 1);
     lua_pushvalue(L, 1);
     lua_rotate(L, 3, 2);
-    return end_pcall(L, lua_pcallk(L, n - 2, LUA_MULTRET, 2, 2, end_pcall), 2);
+    return finish_pcall(L, lua_pcallk(L, n - 2, LUA_MULTRET, 2, 2, finish_pcall), 2);
 }
 
-/* core.deliberate(): called in a message handler, was it error() or assert()? */
-static int deliberate(lua_State *L)
+/* Implements core.deliberate() for message handlers: true if error() or assert() was the cause. */
+static int push_is_from_error_or_assert(lua_State *L)
 {
-    lua_pushboolean(L, sandbox_deliberate(L, 3)); /* below this, the handler and handle() */
+    lua_pushboolean(
+        L, sandbox_is_from_error_or_assert(L, 3)); /* skip this and both handler frames */
     return 1;
 }
 
-/* ---- Order ---------------------------------------------------------------------------- */
+/* ---- Iterating over tables in sorted order ---------------------------------------------- */
 
 struct key {
     enum {
@@ -121,12 +117,12 @@ struct key {
     lua_Integer integer;
     lua_Number number;
     bool is_integer;
-    const char *text; /* of a string that the table keeps alive */
+    const char *text; /* borrowed from a string key of the table */
     size_t len;
 };
 
-/* MAY_THROW where keys of that kind have no order */
-static struct key read_key(lua_State *L, int index)
+/* Converts the table key at `index` for sorting. MAY_THROW if keys of its type can't be sorted. */
+static struct key read_table_key(lua_State *L, int index)
 {
     struct key key = {.kind = KEY_NUMBER};
 
@@ -146,15 +142,16 @@ static struct key read_key(lua_State *L, int index)
         break;
     default:
         key.kind = KEY_NODE;
-        key.integer = view_node(L, index);
+        key.integer = view_get_node_index(L, index);
         if (key.integer == GROUP_NOBODY) {
-            run_blame(L, "keys that are a %s have no order", luaL_typename(L, index));
+            policy_raise_lua_error(
+                L, "pairs and next can't sort table keys of type %s", luaL_typename(L, index));
         }
     }
     return key;
 }
 
-static int compare_keys(const void *left, const void *right)
+static int compare_table_keys(const void *left, const void *right)
 {
     const struct key *a = left, *b = right;
     int order;
@@ -174,8 +171,7 @@ static int compare_keys(const void *left, const void *right)
     return (a->number > b->number) - (a->number < b->number);
 }
 
-/* [-0, +1] */
-static void push_key(lua_State *L, const struct key *key)
+static void push_table_key(lua_State *L, const struct key *key)
 {
     switch (key->kind) {
     case KEY_NUMBER:
@@ -197,8 +193,8 @@ static void push_key(lua_State *L, const struct key *key)
     }
 }
 
-/* upvalues: table, sorted keys, index of the last one */
-static int next_pair(lua_State *L)
+/* Implements the iterator of pairs. Upvalues: the table, its sorted keys, the last index. */
+static int iterate_sorted_pairs(lua_State *L)
 {
     lua_Integer i = lua_tointeger(L, lua_upvalueindex(3));
 
@@ -213,18 +209,18 @@ static int next_pair(lua_State *L)
             lua_replace(L, lua_upvalueindex(3));
             return 2;
         }
-        lua_pop(L, 2); /* taken out meanwhile */
+        lua_pop(L, 2); /* the key was removed during the iteration */
     }
 }
 
-/* A table that was emptied keeps its room, and all of that is looked through. How much it is only
- * the allocator knows, for all tables together. */
-static lua_Integer emptied_cost(lua_State *L)
+/* Estimates the cost of scanning a table's empty slots, which remain after keys are removed. Lua
+ * does not expose their number, so the estimate uses the policy's total memory. */
+static lua_Integer estimate_sparse_table_scan_cost(lua_State *L)
 {
     return (lua_Integer)(host_policy(L)->limits.memory / 16384);
 }
 
-static int pairs(lua_State *L)
+static int sandbox_pairs(lua_State *L)
 {
     lua_Integer count = 0, i = 0;
     struct key *keys;
@@ -238,43 +234,44 @@ static int pairs(lua_State *L)
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
         count++;
     }
-    limits_charge(L, count + emptied_cost(L));
+    limits_charge_instructions(L, count + estimate_sparse_table_scan_cost(L));
     keys = lua_newuserdatauv(L, (size_t)(count + 1) * sizeof *keys, 0);
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
-        keys[i++] = read_key(L, -2);
+        keys[i++] = read_table_key(L, -2);
     }
-    qsort(keys, (size_t)count, sizeof *keys, compare_keys);
+    qsort(keys, (size_t)count, sizeof *keys, compare_table_keys);
     lua_pushvalue(L, 1);
     lua_createtable(L, (int)count, 0);
     for (i = 0; i < count; i++) {
-        push_key(L, &keys[i]);
+        push_table_key(L, &keys[i]);
         lua_rawseti(L, -2, i + 1);
     }
     lua_pushinteger(L, 0);
-    lua_pushcclosure(L, next_pair, 3);
+    lua_pushcclosure(L, iterate_sorted_pairs, 3);
     return 1;
 }
 
-/* The smallest key above the given one; the same order as pairs. */
-static int next(lua_State *L)
+/* Implements next: returns the smallest key above the given one, in the order of pairs. */
+static int sandbox_next(lua_State *L)
 {
     struct key last, best;
     bool found = false, first;
 
     luaL_checktype(L, 1, LUA_TTABLE);
     lua_settop(L, 2);
-    limits_charge(L, emptied_cost(L));
+    limits_charge_instructions(L, estimate_sparse_table_scan_cost(L));
     first = lua_isnil(L, 2);
     memset(&last, 0, sizeof last);
     memset(&best, 0, sizeof best);
     if (!first) {
-        last = read_key(L, 2);
+        last = read_table_key(L, 2);
     }
     for (lua_pushnil(L); lua_next(L, 1); lua_pop(L, 1)) {
-        struct key key = read_key(L, -2);
+        struct key key = read_table_key(L, -2);
 
-        limits_charge(L, 1);
-        if ((first || compare_keys(&key, &last) > 0) && (!found || compare_keys(&key, &best) < 0)) {
+        limits_charge_instructions(L, 1);
+        if ((first || compare_table_keys(&key, &last) > 0) &&
+            (!found || compare_table_keys(&key, &best) < 0)) {
             best = key;
             found = true;
         }
@@ -283,7 +280,7 @@ static int next(lua_State *L)
         lua_pushnil(L);
         return 1;
     }
-    push_key(L, &best);
+    push_table_key(L, &best);
     lua_pushvalue(L, -1);
     lua_rawget(L, 1);
     return 2;
@@ -293,7 +290,7 @@ static int next(lua_State *L)
 
 const char *sandbox_tostring(lua_State *L, int index)
 {
-    int type = lua_type(L, index);
+    int type = lua_type(L, index), name_type;
 
     index = lua_absindex(L, index);
     if (type == LUA_TFUNCTION || type == LUA_TTHREAD || type == LUA_TLIGHTUSERDATA) {
@@ -304,26 +301,29 @@ const char *sandbox_tostring(lua_State *L, int index)
             lua_pop(L, 1);
             return luaL_tolstring(L, index, NULL);
         }
-        if (luaL_getmetafield(L, index, "__name") == LUA_TSTRING) {
+        name_type = luaL_getmetafield(L, index, "__name");
+        if (name_type == LUA_TSTRING) {
             return lua_tostring(L, -1);
         }
-        lua_settop(L, lua_gettop(L) - (luaL_getmetafield(L, index, "__name") != LUA_TNIL ? 2 : 0));
+        if (name_type != LUA_TNIL) {
+            lua_pop(L, 1);
+        }
         return lua_pushstring(L, lua_typename(L, type));
     }
     return luaL_tolstring(L, index, NULL);
 }
 
-static int to_string(lua_State *L)
+static int push_value_as_string(lua_State *L)
 {
     luaL_checkany(L, 1);
     sandbox_tostring(L, 1);
     return 1;
 }
 
-/* A table gets a metatable of its own, with what the given one holds now: weak keys could be added
- * to that later, and a collection that goes through them all again and again can't be stopped. The
- * given one is kept in it, at the address of this. */
-static const char given;
+/* setmetatable installs a copy of the metatable. Otherwise a script could add __mode later, and
+ * garbage collection of weak keys can't be interrupted. The copy refers to the original under the
+ * address of this variable. */
+static const char original_key;
 
 static int get_metatable(lua_State *L)
 {
@@ -331,13 +331,13 @@ static int get_metatable(lua_State *L)
         return 0;
     }
     if (luaL_getmetafield(L, 1, "__metatable") == LUA_TNIL &&
-        lua_rawgetp(L, -1, &given) == LUA_TNIL) {
+        lua_rawgetp(L, -1, &original_key) == LUA_TNIL) {
         lua_pop(L, 1);
     }
     return 1;
 }
 
-/* [-0, +1] a copy of the metatable at `index`. */
+/* Pushes a copy of the metatable at `index`. [-0, +1] */
 static void copy_metatable(lua_State *L, int index)
 {
     static const char *const names[] = {
@@ -358,7 +358,7 @@ static void copy_metatable(lua_State *L, int index)
         }
     }
     lua_pushvalue(L, index);
-    lua_rawsetp(L, -2, &given);
+    lua_rawsetp(L, -2, &original_key);
 }
 
 static int set_metatable(lua_State *L)
@@ -374,7 +374,7 @@ static int set_metatable(lua_State *L)
     for (int i = 0; refused[i] != NULL && lua_istable(L, 2); i++) {
         lua_pushstring(L, refused[i]);
         if (lua_rawget(L, 2) != LUA_TNIL) {
-            return run_blame(L, "%s is not available in policies", refused[i]);
+            return policy_raise_lua_error(L, "%s is not available in policies", refused[i]);
         }
         lua_pop(L, 1);
     }
@@ -386,9 +386,9 @@ static int set_metatable(lua_State *L)
     return 1;
 }
 
-/* ---- Lua's own libraries ----------------------------------------------------------------- */
+/* ---- Wrappers for Lua's standard libraries ----------------------------------------------- */
 
-int sandbox_pass_on(lua_State *L)
+int sandbox_call_wrapped_builtin(lua_State *L)
 {
     int n = lua_gettop(L);
 
@@ -398,24 +398,24 @@ int sandbox_pass_on(lua_State *L)
     return lua_gettop(L);
 }
 
-/* upvalue: a function of Lua's own library that may read a text of any length: even math.floor
- * takes a text for a number. */
-static int weighed(lua_State *L)
+/* Charges for the string arguments, then calls the library function in the upvalue. Even math.floor
+ * may read a string of any length, because it converts strings to numbers. */
+static int charge_budget_and_call_builtin(lua_State *L)
 {
-    limits_charge_texts(L);
-    return sandbox_pass_on(L);
+    limits_charge_string_args(L);
+    return sandbox_call_wrapped_builtin(L);
 }
 
-void sandbox_weigh(lua_State *L, const char *const *names)
+void sandbox_wrap_with_cpu_accounting(lua_State *L, const char *const *names)
 {
     for (int i = 0; names[i] != NULL; i++) {
         lua_getfield(L, -1, names[i]);
-        lua_pushcclosure(L, weighed, 1);
+        lua_pushcclosure(L, charge_budget_and_call_builtin, 1);
         lua_setfield(L, -2, names[i]);
     }
 }
 
-static void drop(lua_State *L, int index, const char *const *names)
+static void remove_table_fields(lua_State *L, int index, const char *const *names)
 {
     index = lua_absindex(L, index);
     for (int i = 0; names[i] != NULL; i++) {
@@ -427,40 +427,35 @@ static void drop(lua_State *L, int index, const char *const *names)
 void sandbox_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"error", raise_error},
-        {"assert", raise_unless},
-        {"pcall", protected_call},
-        {"xpcall", protected_call_with},
-        {"pairs", pairs},
-        {"next", next},
-        {"tostring", to_string},
-        {"getmetatable", get_metatable},
-        {"setmetatable", set_metatable},
-        {NULL, NULL},
+        {"error", sandbox_error},           {"assert", sandbox_assert},
+        {"pcall", sandbox_pcall},           {"xpcall", sandbox_xpcall},
+        {"pairs", sandbox_pairs},           {"next", sandbox_next},
+        {"tostring", push_value_as_string}, {"getmetatable", get_metatable},
+        {"setmetatable", set_metatable},    {NULL, NULL},
     };
     static const char *const base[] = {
         "collectgarbage", "dofile", "load", "loadfile", "print",
         "rawget",         "rawset", "warn", "_VERSION", NULL,
     };
     static const char *const math[] = {"random", "randomseed", NULL};
-    static const char *const weighed_base[] = {"tonumber", "rawequal", NULL};
-    static const char *const weighed_math[] = {
+    static const char *const charged_base[] = {"tonumber", "rawequal", NULL};
+    static const char *const charged_math[] = {
         "abs", "acos", "asin", "atan", "ceil", "cos",  "deg", "exp", "floor",     "fmod", "log",
         "max", "min",  "modf", "rad",  "sin",  "sqrt", "tan", "ult", "tointeger", NULL,
     };
-    static const char *const weighed_utf8[] = {"char", "codepoint", "codes", "len", "offset", NULL};
+    static const char *const charged_utf8[] = {"char", "codepoint", "codes", "len", "offset", NULL};
 
     luaL_requiref(L, LUA_GNAME, luaopen_base, 1);
-    drop(L, -1, base);
+    remove_table_fields(L, -1, base);
     luaL_setfuncs(L, functions, 0);
-    sandbox_weigh(L, weighed_base);
+    sandbox_wrap_with_cpu_accounting(L, charged_base);
     lua_pop(L, 1);
     luaL_requiref(L, LUA_MATHLIBNAME, luaopen_math, 1);
-    drop(L, -1, math);
-    sandbox_weigh(L, weighed_math);
+    remove_table_fields(L, -1, math);
+    sandbox_wrap_with_cpu_accounting(L, charged_math);
     lua_pop(L, 1);
     luaL_requiref(L, LUA_UTF8LIBNAME, luaopen_utf8, 1);
-    sandbox_weigh(L, weighed_utf8);
+    sandbox_wrap_with_cpu_accounting(L, charged_utf8);
     lua_pop(L, 1);
     table_library_open(L);
     string_library_open(L);
@@ -468,17 +463,42 @@ void sandbox_open(lua_State *L)
     lua_setfield(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
 }
 
-/* core.raise(value): a broken rule, which error() would make a failure that was meant. */
-static int raise(lua_State *L)
+/* Implements core.raise(value): raises an error that, unlike error(), counts as a script bug. */
+static int raise_error_as_script_bug(lua_State *L)
 {
     lua_settop(L, 1);
     return lua_error(L);
 }
 
-void sandbox_register(lua_State *L)
+static int count_results_after_yield(lua_State *L, int status, lua_KContext context)
 {
-    lua_pushcfunction(L, deliberate);
+    (void)status;
+    (void)context;
+    return lua_gettop(L);
+}
+
+static int call_upvalue(lua_State *L)
+{
+    lua_pushvalue(L, lua_upvalueindex(1));
+    lua_insert(L, 1);
+    lua_callk(L, lua_gettop(L) - 1, LUA_MULTRET, 0, count_results_after_yield);
+    return lua_gettop(L);
+}
+
+/* Implements core.keep_caller(f): wraps f in a C function. `return f(…)` then keeps the caller's
+ * stack frame, so that an error in f can name the caller's line. */
+static int wrap_to_prevent_tail_call(lua_State *L)
+{
+    lua_pushcclosure(L, call_upvalue, 1);
+    return 1;
+}
+
+void sandbox_register_functions(lua_State *L)
+{
+    lua_pushcfunction(L, wrap_to_prevent_tail_call);
+    lua_setfield(L, -2, "keep_caller");
+    lua_pushcfunction(L, push_is_from_error_or_assert);
     lua_setfield(L, -2, "deliberate");
-    lua_pushcfunction(L, raise);
+    lua_pushcfunction(L, raise_error_as_script_bug);
     lua_setfield(L, -2, "raise");
 }

@@ -3,8 +3,8 @@
 #include <lauxlib.h>
 #include <string.h>
 
-/* The argument that says where to begin, as a place from 0; beyond the end: false. */
-static bool read_start(lua_State *L, int index, size_t len, size_t *start)
+/* Converts the `init` argument to a 0-based offset. Returns false if it is beyond the end. */
+static bool read_start_offset(lua_State *L, int index, size_t len, size_t *start)
 {
     lua_Integer init = luaL_optinteger(L, index, 1), end = (lua_Integer)len;
 
@@ -16,7 +16,7 @@ static bool read_start(lua_State *L, int index, size_t len, size_t *start)
     return *start <= len;
 }
 
-static bool is_plain(const char *text, size_t len)
+static bool is_literal_pattern(const char *text, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
         if (text[i] != '\0' && strchr("^$*+?.([%-", text[i]) != NULL) {
@@ -26,15 +26,15 @@ static bool is_plain(const char *text, size_t len)
     return true;
 }
 
-/* Both texts at their places; nil if the second is not in the first. */
-static int find_plain(lua_State *L, size_t start)
+/* Searches argument 1 for the literal argument 2, and pushes the start and end, or nil. */
+static int find_literal_string(lua_State *L, size_t start)
 {
     size_t len, wanted_len;
     const char *subject = lua_tolstring(L, 1, &len), *wanted = lua_tolstring(L, 2, &wanted_len);
     const char *found;
 
-    /* A text made for it slows memmem down to some ten nanoseconds for each byte. */
-    limits_charge(L, (lua_Integer)(len - start + wanted_len) / 4);
+    /* Adversarial input slows memmem down to tens of nanoseconds for each byte. */
+    limits_charge_instructions(L, (lua_Integer)(len - start + wanted_len) / 4);
     found = memmem(subject + start, len - start, wanted, wanted_len);
     if (found == NULL) {
         luaL_pushfail(L);
@@ -45,8 +45,8 @@ static int find_plain(lua_State *L, size_t start)
     return 2;
 }
 
-/* string.find if `with_place`, else string.match */
-static int search_once(lua_State *L, bool with_place)
+/* Implements string.find if `with_place`, and otherwise string.match. */
+static int find_first_match(lua_State *L, bool with_place)
 {
     struct search search = {0};
     size_t pattern_len, start;
@@ -54,14 +54,14 @@ static int search_once(lua_State *L, bool with_place)
 
     search.subject = luaL_checklstring(L, 1, &search.len);
     pattern = luaL_checklstring(L, 2, &pattern_len);
-    if (!read_start(L, 3, search.len, &start)) {
+    if (!read_start_offset(L, 3, search.len, &start)) {
         luaL_pushfail(L);
         return 1;
     }
-    if (with_place && (lua_toboolean(L, 4) || is_plain(pattern, pattern_len))) {
-        return find_plain(L, start);
+    if (with_place && (lua_toboolean(L, 4) || is_literal_pattern(pattern, pattern_len))) {
+        return find_literal_string(L, start);
     }
-    search.pattern = pattern_push(L, pattern, pattern_len, true);
+    search.pattern = pattern_compile(L, pattern, pattern_len, true);
     if (!pattern_search_find(L, &search, start, SEARCH_NOWHERE)) {
         luaL_pushfail(L);
         return 1;
@@ -74,18 +74,18 @@ static int search_once(lua_State *L, bool with_place)
     return search.pattern->n_captures > 0 ? 2 + pattern_search_push_captures(L, &search) : 2;
 }
 
-static int match_find(lua_State *L)
+static int sandbox_string_find(lua_State *L)
 {
-    return search_once(L, true);
+    return find_first_match(L, true);
 }
 
-static int match(lua_State *L)
+static int sandbox_string_match(lua_State *L)
 {
-    return search_once(L, false);
+    return find_first_match(L, false);
 }
 
-/* upvalues: subject, compiled pattern, where to go on, where the last match ended (-1) */
-static int next_match(lua_State *L)
+/* Iterates for gmatch. Upvalues: subject, pattern, next offset, end of the last match or -1. */
+static int iterate_gmatch(lua_State *L)
 {
     lua_Integer last = lua_tointeger(L, lua_upvalueindex(4));
     struct search search = {.pattern = lua_touserdata(L, lua_upvalueindex(2))};
@@ -102,68 +102,69 @@ static int next_match(lua_State *L)
     return pattern_search_push_captures(L, &search);
 }
 
-static int gmatch(lua_State *L)
+static int sandbox_string_gmatch(lua_State *L)
 {
     size_t len, pattern_len, start;
     const char *pattern;
 
     luaL_checklstring(L, 1, &len);
     pattern = luaL_checklstring(L, 2, &pattern_len);
-    if (!read_start(L, 3, len, &start)) {
+    if (!read_start_offset(L, 3, len, &start)) {
         start = len + 1;
     }
     lua_pushvalue(L, 1);
-    pattern_push(L, pattern, pattern_len, false);
+    pattern_compile(L, pattern, pattern_len, false);
     lua_pushinteger(L, (lua_Integer)start);
     lua_pushinteger(L, -1);
-    lua_pushcclosure(L, next_match, 4);
+    lua_pushcclosure(L, iterate_gmatch, 4);
     return 1;
 }
 
-/* ---- gsub ---------------------------------------------------------------------------------- */
+#define REPLACEMENT 3 /* stack index of gsub's replacement argument */
 
-#define REPLACEMENT 3 /* its index */
-
-static void match_add(lua_State *L, luaL_Buffer *buffer, const char *text, size_t len)
+static void charge_budget_and_append_text(
+    lua_State *L, luaL_Buffer *buffer, const char *text, size_t len)
 {
-    limits_charge(L, (lua_Integer)len / 16);
+    limits_charge_instructions(L, (lua_Integer)len / 16);
     luaL_addlstring(buffer, text, len);
 }
 
-/* The replacement is a text in which %0 to %9 and %% mean something. [-0, +0, buffer] */
-static void add_text(lua_State *L, luaL_Buffer *buffer, const struct search *search)
+/* Appends gsub's replacement string, expanding %0 to %9 and %%. [-0, +0, buffer] */
+static void append_replacement_string(
+    lua_State *L, luaL_Buffer *buffer, const struct search *search)
 {
     size_t len, done = 0;
     const char *text = lua_tolstring(L, REPLACEMENT, &len);
 
     for (const char *mark; (mark = memchr(text + done, '%', len - done)) != NULL;) {
         size_t at = (size_t)(mark - text);
-        char what = mark[1]; /* the zero behind the text, if nothing else */
+        char what = mark[1]; /* may be the terminating zero */
 
-        limits_charge(L, 1);
-        match_add(L, buffer, text + done, at - done);
+        limits_charge_instructions(L, 1);
+        charge_budget_and_append_text(L, buffer, text + done, at - done);
         if (what == '%') {
             luaL_addchar(buffer, '%');
         } else if (what == '0') {
-            match_add(L, buffer, search->subject + search->from, search->to - search->from);
+            charge_budget_and_append_text(
+                L, buffer, search->subject + search->from, search->to - search->from);
         } else if (what >= '1' && what <= '9') {
             if (what - '1' >= search->pattern->n_captures && what != '1') {
                 luaL_error(L, "invalid capture index %%%c in replacement string", what);
             }
             pattern_search_push_capture(L, search, what - '1');
-            limits_charge(L, (lua_Integer)lua_rawlen(L, -1) / 16);
+            limits_charge_instructions(L, (lua_Integer)lua_rawlen(L, -1) / 16);
             luaL_addvalue(buffer);
         } else {
             luaL_error(L, "invalid use of '%%' in replacement string");
         }
         done = at + 2;
     }
-    match_add(L, buffer, text + done, len - done);
+    charge_budget_and_append_text(L, buffer, text + done, len - done);
 }
 
-/* What the table or function says about the match; false: keep it as it is.
- * [-0, +0, buffer] */
-static void add_answer(lua_State *L, luaL_Buffer *buffer, const struct search *search)
+/* Appends the value that gsub's replacement table or function gives for the match. False or nil
+ * keeps the match unchanged. [-0, +0, buffer] */
+static void append_replacement_value(lua_State *L, luaL_Buffer *buffer, const struct search *search)
 {
     if (lua_type(L, REPLACEMENT) == LUA_TTABLE) {
         pattern_search_push_capture(L, search, 0);
@@ -174,16 +175,17 @@ static void add_answer(lua_State *L, luaL_Buffer *buffer, const struct search *s
     }
     if (!lua_toboolean(L, -1)) {
         lua_pop(L, 1);
-        match_add(L, buffer, search->subject + search->from, search->to - search->from);
+        charge_budget_and_append_text(
+            L, buffer, search->subject + search->from, search->to - search->from);
     } else if (lua_isstring(L, -1)) {
-        limits_charge(L, (lua_Integer)lua_rawlen(L, -1) / 16);
+        limits_charge_instructions(L, (lua_Integer)lua_rawlen(L, -1) / 16);
         luaL_addvalue(buffer);
     } else {
         luaL_error(L, "invalid replacement value (a %s)", luaL_typename(L, -1));
     }
 }
 
-static int gsub(lua_State *L)
+static int sandbox_string_gsub(lua_State *L)
 {
     struct search search = {0};
     size_t pattern_len, done = 0;
@@ -199,14 +201,14 @@ static int gsub(lua_State *L)
         type == LUA_TSTRING || type == LUA_TNUMBER || type == LUA_TTABLE || type == LUA_TFUNCTION,
         REPLACEMENT, "string/function/table");
     max = luaL_optinteger(L, 4, (lua_Integer)search.len + 1);
-    search.pattern = pattern_push(L, pattern, pattern_len, true);
+    search.pattern = pattern_compile(L, pattern, pattern_len, true);
     luaL_buffinit(L, &buffer);
     while (n < max && pattern_search_find(L, &search, done, n > 0 ? search.to : SEARCH_NOWHERE)) {
-        match_add(L, &buffer, search.subject + done, search.from - done);
+        charge_budget_and_append_text(L, &buffer, search.subject + done, search.from - done);
         if (type == LUA_TTABLE || type == LUA_TFUNCTION) {
-            add_answer(L, &buffer, &search);
+            append_replacement_value(L, &buffer, &search);
         } else {
-            add_text(L, &buffer, &search);
+            append_replacement_string(L, &buffer, &search);
         }
         n++;
         done = search.to;
@@ -214,7 +216,7 @@ static int gsub(lua_State *L)
             break;
         }
     }
-    match_add(L, &buffer, search.subject + done, search.len - done);
+    charge_budget_and_append_text(L, &buffer, search.subject + done, search.len - done);
     luaL_pushresult(&buffer);
     lua_pushinteger(L, n);
     return 2;
@@ -223,7 +225,11 @@ static int gsub(lua_State *L)
 void string_match_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"find", match_find}, {"match", match}, {"gmatch", gmatch}, {"gsub", gsub}, {NULL, NULL},
+        {"find", sandbox_string_find},
+        {"match", sandbox_string_match},
+        {"gmatch", sandbox_string_gmatch},
+        {"gsub", sandbox_string_gsub},
+        {NULL, NULL},
     };
 
     luaL_setfuncs(L, functions, 0);

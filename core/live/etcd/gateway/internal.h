@@ -1,18 +1,17 @@
-/* What the files of core/live/etcd/gateway share: request.c writes calls, response.c reads answers,
- * value.c does both for the values of keys. */
+/* Converts the values of etcd keys to and from text, for request.c and response.c. */
 #ifndef BATON_LIVE_ETCD_GATEWAY_INTERNAL_H
 #define BATON_LIVE_ETCD_GATEWAY_INTERNAL_H
 
 #include "base/text_json.h"
 #include "live/etcd/gateway/etcd.h"
 
-#define ETCD_VERSION 1 /* of the values that are put */
+#define ETCD_VERSION 1 /* format version of the JSON values that Baton stores in etcd */
 
-/* A value as it stands in etcd: a text as it is, a struct as a JSON object. Freed with free. */
-char *value_write(const struct kv_value *value);
+/* Returns the malloc'd text to store in etcd: a struct as a JSON object, a string unchanged. */
+char *etcd_serialize_value(const struct kv_value *value);
 
-/* The value of a group's key, `key` without the group. KV_UNREADABLE if it is no JSON, of another
- * version or not ours. */
-struct kv_value *value_read(const char *key, const char *text, size_t len);
+/* Parses the value of a group's etcd key; `key` omits the group. The result is KV_UNREADABLE if the
+ * value is not JSON, has another format version, or has invalid fields. */
+struct kv_value *etcd_parse_value(const char *key, const char *text, size_t len);
 
 #endif

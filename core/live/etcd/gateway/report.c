@@ -8,19 +8,21 @@
 
 #define RETENTION_FLAG "auto-compaction-retention"
 
-static const char *string_of(const json_t *value)
+static const char *get_json_string_or_empty(const json_t *value)
 {
     return json_is_string(value) ? json_string_value(value) : "";
 }
 
-static void add_urls(struct etcd_member *member, const json_t *urls)
+static void add_etcd_member_urls(struct etcd_member *member, const json_t *urls)
 {
     for (size_t i = 0; i < json_array_size(urls) && i < ETCD_MEMBER_URLS_MAX / 2; i++) {
-        text_copy(member->url[member->n_urls++], ETCD_URL_MAX, string_of(json_array_get(urls, i)));
+        text_copy(
+            member->url[member->n_urls++], ETCD_URL_MAX,
+            get_json_string_or_empty(json_array_get(urls, i)));
     }
 }
 
-void etcd_read_members(const char *body, struct etcd_report *report)
+void etcd_parse_member_list(const char *body, struct etcd_report *report)
 {
     json_t *answer = json_loads(body, 0, NULL), *one;
     size_t i;
@@ -31,28 +33,31 @@ void etcd_read_members(const char *body, struct etcd_report *report)
             !json_is_true(json_object_get(one, "isLearner"))) {
             struct etcd_member *member = &report->member[report->n_members++];
 
-            text_copy(member->name, sizeof member->name, string_of(json_object_get(one, "name")));
-            add_urls(member, json_object_get(one, "clientURLs"));
-            add_urls(member, json_object_get(one, "peerURLs"));
+            text_copy(
+                member->name, sizeof member->name,
+                get_json_string_or_empty(json_object_get(one, "name")));
+            add_etcd_member_urls(member, json_object_get(one, "clientURLs"));
+            add_etcd_member_urls(member, json_object_get(one, "peerURLs"));
         }
     }
     json_decref(answer);
 }
 
-void etcd_read_status(const char *body, struct etcd_report *report)
+void etcd_parse_status_alarms(const char *body, struct etcd_report *report)
 {
     json_t *answer = json_loads(body, 0, NULL), *error;
     size_t i;
 
     json_array_foreach(json_object_get(answer, "errors"), i, error)
     {
-        report->no_space = report->no_space || strstr(string_of(error), "NOSPACE") != NULL;
+        report->no_space =
+            report->no_space || strstr(get_json_string_or_empty(error), "NOSPACE") != NULL;
     }
     json_decref(answer);
 }
 
-/* `line` is "\nNAME ". Returns 0 if the metric is missing or not positive. */
-static int64_t read_metric(const char *body, const char *line)
+/* Returns the Prometheus metric that follows `line` ("\nNAME "); 0 if missing or not positive. */
+static int64_t parse_prometheus_metric(const char *body, const char *line)
 {
     const char *found = strstr(body, line);
     double value = found != NULL ? strtod(found + strlen(line), NULL) : 0;
@@ -60,28 +65,31 @@ static int64_t read_metric(const char *body, const char *line)
     return value > 0 && value < 1e18 ? (int64_t)value : 0;
 }
 
-void etcd_read_metrics(const char *body, struct etcd_server *server)
+void etcd_parse_metrics(const char *body, struct etcd_server *server)
 {
-    server->size_bytes = read_metric(body, "\netcd_mvcc_db_total_size_in_bytes ");
-    server->quota_bytes = read_metric(body, "\netcd_server_quota_backend_bytes ");
-    server->revision = read_metric(body, "\netcd_debugging_mvcc_current_revision ");
-    server->compacted = read_metric(body, "\netcd_debugging_mvcc_compact_revision ");
+    server->size_bytes = parse_prometheus_metric(body, "\netcd_mvcc_db_total_size_in_bytes ");
+    server->quota_bytes = parse_prometheus_metric(body, "\netcd_server_quota_backend_bytes ");
+    server->revision = parse_prometheus_metric(body, "\netcd_debugging_mvcc_current_revision ");
+    server->compacted = parse_prometheus_metric(body, "\netcd_debugging_mvcc_compact_revision ");
 }
 
-void etcd_read_vars(const char *body, struct etcd_server *server)
+void etcd_parse_debug_vars(const char *body, struct etcd_server *server)
 {
     json_t *vars = json_loads(body, 0, NULL), *words = json_object_get(vars, "cmdline"), *word;
     size_t i;
 
     json_array_foreach(words, i, word)
     {
-        const char *flag = string_of(word) + strspn(string_of(word), "-");
+        const char *flag =
+            get_json_string_or_empty(word) + strspn(get_json_string_or_empty(word), "-");
 
         if (strncmp(flag, RETENTION_FLAG, strlen(RETENTION_FLAG)) == 0) {
             const char *rest = flag + strlen(RETENTION_FLAG);
-            const char *value = *rest == '=' ? rest : string_of(json_array_get(words, i + 1));
+            const char *value =
+                *rest == '=' ? rest : get_json_string_or_empty(json_array_get(words, i + 1));
 
-            server->auto_compaction = strpbrk(value, "123456789") != NULL; /* 0 turns it off */
+            /* a retention of 0 disables it */
+            server->auto_compaction = strpbrk(value, "123456789") != NULL;
         }
     }
     json_decref(vars);

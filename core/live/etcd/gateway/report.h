@@ -1,8 +1,5 @@
-/* What etcd reports about itself: its members, its alarms, its size and its history.
- *
- * Each function reads one answer, and leaves the report as it is where the answer has no such
- * information. Pure: no I/O, no clock.
- */
+/* Parses etcd's reports about itself: members, alarms, database size and history. Each function
+ * parses one response, and leaves fields unchanged for which the response has no data. No I/O. */
 #ifndef BATON_LIVE_ETCD_GATEWAY_REPORT_H
 #define BATON_LIVE_ETCD_GATEWAY_REPORT_H
 
@@ -13,39 +10,39 @@
 #define ETCD_MEMBER_URLS_MAX 6
 #define ETCD_URL_MAX         288
 
-struct etcd_member { /* a voting member; learners are left out */
+struct etcd_member { /* a voting member of the etcd cluster; learners are omitted */
     char name[64];
     int n_urls;
-    char url[ETCD_MEMBER_URLS_MAX][ETCD_URL_MAX]; /* client URLs, then peer URLs */
+    char url[ETCD_MEMBER_URLS_MAX][ETCD_URL_MAX]; /* etcd's client URLs, then its peer URLs */
 };
 
-struct etcd_server { /* what one endpoint reports */
+struct etcd_server { /* the state that one etcd endpoint reports */
     char url[ETCD_URL_MAX];
-    bool silent;                     /* the endpoint gave no HTTP answer at all */
-    int64_t size_bytes, quota_bytes; /* of its database; quota 0: not known */
-    int64_t revision;                /* 0: not known */
-    int64_t compacted;               /* revision up to which the history is gone; 0: never */
-    bool auto_compaction;            /* its command line turns that on */
+    bool silent;                     /* the etcd endpoint sent no HTTP response */
+    int64_t size_bytes, quota_bytes; /* size and quota of etcd's database; quota 0: unknown */
+    int64_t revision;                /* etcd's current revision; 0: unknown */
+    int64_t compacted;    /* revision up to which etcd's history is compacted; 0: never */
+    bool auto_compaction; /* etcd's command line enables automatic compaction */
 };
 
 struct etcd_report {
-    int n_members; /* 0: not known */
+    int n_members; /* number of voting etcd members; 0: unknown */
     struct etcd_member member[ETCD_MEMBERS_MAX];
-    char listed_by[ETCD_URL_MAX]; /* the endpoint that gave the member list */
-    bool no_space;                /* the alarm NOSPACE is raised */
+    char listed_by[ETCD_URL_MAX]; /* URL of the etcd endpoint that returned the member list */
+    bool no_space;                /* etcd has raised its NOSPACE alarm */
     int n_servers;
     struct etcd_server server[ETCD_MEMBERS_MAX];
-    char error[256]; /* why the member list is not known */
+    char error[256]; /* reason why etcd's member list is unknown */
 };
 
-/* The answer to POST /v3/cluster/member/list. */
-void etcd_read_members(const char *body, struct etcd_report *report);
-/* The answer to POST /v3/maintenance/status. */
-void etcd_read_status(const char *body, struct etcd_report *report);
-/* The answer to GET /metrics. Before 3.6 only this page has the quota. */
-void etcd_read_metrics(const char *body, struct etcd_server *server);
-/* The answer to GET /debug/vars. It has the command line; etcd shows neither its environment nor
- * its configuration file. */
-void etcd_read_vars(const char *body, struct etcd_server *server);
+/* Parses etcd's response to POST /v3/cluster/member/list. */
+void etcd_parse_member_list(const char *body, struct etcd_report *report);
+/* Parses the alarms in etcd's response to POST /v3/maintenance/status. */
+void etcd_parse_status_alarms(const char *body, struct etcd_report *report);
+/* Parses etcd's response to GET /metrics, the only source of the quota before etcd 3.6. */
+void etcd_parse_metrics(const char *body, struct etcd_server *server);
+/* Parses the command line in etcd's response to GET /debug/vars. etcd exposes neither its
+ * environment nor its configuration file. */
+void etcd_parse_debug_vars(const char *body, struct etcd_server *server);
 
 #endif

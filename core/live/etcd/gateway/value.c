@@ -1,4 +1,4 @@
-/* The values of the keys: JSON objects, each with the version of its form. */
+/* Converts the values of Baton's etcd keys to and from JSON objects with a format version. */
 #include "internal.h"
 
 #include <inttypes.h>
@@ -11,38 +11,38 @@
 
 typedef const char *name_fn(int value);
 
-static const char *name_of_plan(int value)
+static const char *move_kind_to_string(int value)
 {
-    return group_move_name((enum group_move_kind)value);
+    return group_move_kind_name((enum group_move_kind)value);
 }
 
-static const char *name_of_answer(int value)
+static const char *yes_no_unsure_to_string(int value)
 {
-    return group_answer_name((enum group_answer)value);
+    return group_yes_no_unsure_name((enum group_answer)value);
 }
 
-static const char *name_of_outcome(int value)
+static const char *probe_outcome_to_string(int value)
 {
     return group_outcome_name((enum group_outcome)value);
 }
 
-static const char *name_of_resource_state(int value)
+static const char *resource_state_to_string(int value)
 {
     return group_resource_state_name((enum group_resource_state)value);
 }
 
-static const char *name_of_hold(int value)
+static const char *block_reason_to_string(int value)
 {
-    return group_blocked_name((enum group_blocked)value);
+    return group_blocked_reason_name((enum group_blocked)value);
 }
 
-static const char *name_of_command(int value)
+static const char *operator_command_to_string(int value)
 {
     return group_command_name((enum group_command)value);
 }
 
-/* The names end with "?". -1: there is none such. */
-static int value_of_name(name_fn *names, const char *name)
+/* Returns the enum value called `name`, or -1. `names` returns "?" after the last value. */
+static int find_enum_value_by_name(name_fn *names, const char *name)
 {
     for (int i = 0; strcmp(names(i), "?") != 0; i++) {
         if (strcmp(names(i), name) == 0) {
@@ -54,8 +54,9 @@ static int value_of_name(name_fn *names, const char *name)
 
 #define COPY(to, from) snprintf((to), sizeof(to), "%s", (from))
 
-/* An object of our version, to be freed with json_decref. */
-static json_t *value_load(const char *text, size_t len, char *why, size_t size)
+/* Parses a JSON value from etcd and checks its format version. Returns NULL and fills `why` on
+ * failure. */
+static json_t *parse_versioned_json(const char *text, size_t len, char *why, size_t size)
 {
     json_error_t error;
     json_t *value = json_loadb(text, len, JSON_REJECT_DUPLICATES, &error);
@@ -68,8 +69,8 @@ static json_t *value_load(const char *text, size_t len, char *why, size_t size)
     } else if (version != ETCD_VERSION) {
         snprintf(
             why, size,
-            "version %d, and this Baton knows version %d: run the same Baton on all nodes", version,
-            ETCD_VERSION);
+            "format version %d, but this Baton reads version %d: run the same Baton on all nodes",
+            version, ETCD_VERSION);
     } else {
         return value;
     }
@@ -77,61 +78,57 @@ static json_t *value_load(const char *text, size_t len, char *why, size_t size)
     return NULL;
 }
 
-/* ---- The baton ------------------------------------------------------------------------------- */
+/* ---- The owner key --------------------------------------------------------------------------- */
 
-static json_t *value_of_baton(const struct kv_baton *baton)
+static json_t *group_owner_to_json(const struct kv_owner *grant)
 {
     return json_pack(
-        "{s:i, s:o, s:I, s:s, s:b, s:o}", "version", ETCD_VERSION, "owner", text_json(baton->owner),
-        "epoch", (json_int_t)baton->epoch, "how", group_move_name(baton->how), "passed",
-        (int)baton->passed, "why", text_json(baton->why));
+        "{s:i, s:o, s:I, s:s, s:b, s:o}", "version", ETCD_VERSION, "owner",
+        text_to_json_string(grant->owner), "epoch", (json_int_t)grant->epoch, "how",
+        group_move_kind_name(grant->how), "passed", (int)grant->passed, "why",
+        text_to_json_string(grant->why));
 }
 
-static bool value_to_baton(
-    const char *text, size_t len, struct kv_baton *baton, char *why, size_t size)
+static bool parse_group_owner_json(json_t *value, struct kv_owner *grant, char *why, size_t size)
 {
     const char *owner, *how, *reason;
-    json_t *value = value_load(text, len, why, size);
     json_error_t error;
     json_int_t epoch;
     int passed, kind;
-    bool good = false;
 
-    if (value == NULL) {
-        return false;
-    }
     if (json_unpack_ex(
             value, &error, 0, "{s:s, s:I, s:s, s:b, s:s}", "owner", &owner, "epoch", &epoch, "how",
             &how, "passed", &passed, "why", &reason) != 0) {
         snprintf(why, size, "%.100s", error.text);
-    } else if ((kind = value_of_name(name_of_plan, how)) < 0) {
-        snprintf(why, size, "\"%.32s\" is not a kind of move", how);
+    } else if ((kind = find_enum_value_by_name(move_kind_to_string, how)) < 0) {
+        snprintf(why, size, "\"%.32s\" is not a valid kind of move (such as failover)", how);
     } else if (epoch < 0 || epoch > GROUP_NUMBER_MAX) {
-        snprintf(why, size, "%lld is not an epoch", (long long)epoch);
+        snprintf(why, size, "%lld is not a valid epoch number", (long long)epoch);
     } else {
-        *baton = (struct kv_baton){
+        *grant = (struct kv_owner){
             .epoch = epoch, .how = (enum group_move_kind)kind, .passed = passed != 0};
-        COPY(baton->owner, owner);
-        COPY(baton->why, reason);
-        good = true;
+        COPY(grant->owner, owner);
+        COPY(grant->why, reason);
+        return true;
     }
-    json_decref(value);
-    return good;
+    return false;
 }
 
 /* ---- A member -------------------------------------------------------------------------------- */
 
-static json_t *value_of_probe(const struct group_member_probe *probe)
+static json_t *peer_probe_status_to_json(const struct group_member_probe *probe)
 {
     return json_pack(
-        "{s:o, s:s, s:s, s:b, s:i, s:I, s:f, s:o}", "name", text_json(probe->name), "status",
-        group_outcome_name(probe->status), "last", group_outcome_name(probe->last), "resting",
-        (int)probe->resting, "run", probe->run, "latency_us", (json_int_t)probe->latency_us,
-        "value", isfinite(probe->value) ? probe->value : 0.0, "detail", text_json(probe->detail));
+        "{s:o, s:s, s:s, s:b, s:i, s:I, s:f, s:o}", "name", text_to_json_string(probe->name),
+        "status", group_outcome_name(probe->status), "last", group_outcome_name(probe->last),
+        "resting", (int)probe->resting, "run", probe->run, "latency_us",
+        (json_int_t)probe->latency_us, "value", isfinite(probe->value) ? probe->value : 0.0,
+        "detail", text_to_json_string(probe->detail));
 }
 
-/* The list of states ends with the last one that is known. */
-static void add_resources(json_t *value, const struct group_member *member)
+/* Adds a peer's resource states and last start failure to `value`. Omits trailing unknown
+ * states. */
+static void add_resource_states_to_json(json_t *value, const struct group_member *member)
 {
     const struct group_start_failure *failure = &member->start_failure;
     json_t *states = json_array();
@@ -141,45 +138,47 @@ static void add_resources(json_t *value, const struct group_member *member)
         count--;
     }
     for (int i = 0; i < count; i++) {
-        json_array_append_new(states, json_string(name_of_resource_state(member->resource[i])));
+        json_array_append_new(states, json_string(resource_state_to_string(member->resource[i])));
     }
     json_object_set_new(value, "resources", states);
-    json_object_set_new(value, "resource_detail", text_json(member->resource_detail));
+    json_object_set_new(value, "resource_detail", text_to_json_string(member->resource_detail));
     if (failure->step[0] != '\0') {
         json_object_set_new(
             value, "start_failure",
             json_pack(
-                "{s:o, s:o, s:I}", "step", text_json(failure->step), "error",
-                text_json(failure->error), "time", (json_int_t)failure->wall_ms));
+                "{s:o, s:o, s:I}", "step", text_to_json_string(failure->step), "error",
+                text_to_json_string(failure->error), "time", (json_int_t)failure->wall_ms));
     }
 }
 
-static json_t *value_of_member(const struct group_member *member)
+static json_t *peer_status_to_json(const struct group_member *member)
 {
     json_t *probes = json_array(), *value;
     char policy[24];
 
     for (int i = 0; i < member->n_probes; i++) {
-        json_array_append_new(probes, value_of_probe(&member->probe[i]));
+        json_array_append_new(probes, peer_probe_status_to_json(&member->probe[i]));
     }
     snprintf(policy, sizeof policy, "%016" PRIx64, member->policy);
     value = json_pack(
         "{s:i, s:s, s:o, s:s, s:o, s:s, s:o, s:b, s:s, s:s, s:o}", "version", ETCD_VERSION, "state",
-        fsm_state_name(member->state), "state_why", text_json(member->state_why), "running",
-        group_answer_name(member->running), "status_why", text_json(member->status_why), "healthy",
-        group_answer_name(member->healthy), "health_why", text_json(member->health_why), "rests",
-        (int)member->rests, "blocked", group_blocked_name((enum group_blocked)member->blocked),
-        "policy", policy, "probes", probes);
+        fsm_state_name(member->state), "state_why", text_to_json_string(member->state_why),
+        "running", group_yes_no_unsure_name(member->running), "status_why",
+        text_to_json_string(member->status_why), "healthy",
+        group_yes_no_unsure_name(member->healthy), "health_why",
+        text_to_json_string(member->health_why), "unavailable", (int)member->unavailable, "blocked",
+        group_blocked_reason_name((enum group_blocked)member->blocked), "policy", policy, "probes",
+        probes);
     json_object_set_new(value, "may_run", json_boolean(member->may_run));
     json_object_set_new(value, "scope", json_integer(member->belief_scope));
     json_object_set_new(value, "listener", json_boolean(member->has_listener));
     json_object_set_new(value, "reported", json_integer(member->reported_wall_ms));
-    add_resources(value, member);
+    add_resource_states_to_json(value, member);
     if (member->maintenance[0] != '\0') {
         json_object_set_new(
             value, "maintenance",
             json_pack(
-                "{s:o, s:I, s:I}", "why", text_json(member->maintenance), "since",
+                "{s:o, s:I, s:I}", "why", text_to_json_string(member->maintenance), "since",
                 (json_int_t)member->maintenance_since_ms, "until",
                 (json_int_t)member->maintenance_until_ms));
     }
@@ -188,19 +187,20 @@ static json_t *value_of_member(const struct group_member *member)
             value, "request",
             json_pack(
                 "{s:I, s:o}", "id", (json_int_t)member->request.id, "target",
-                text_json(member->request.target)));
+                text_to_json_string(member->request.target)));
     }
     if (member->reply.id != 0) {
         json_object_set_new(
             value, "reply",
             json_pack(
                 "{s:I, s:o}", "id", (json_int_t)member->reply.id, "refusal",
-                text_json(member->reply.refusal)));
+                text_to_json_string(member->reply.refusal)));
     }
     return value;
 }
 
-static bool to_probe(json_t *value, struct group_member_probe *probe, char *why, size_t size)
+static bool parse_peer_probe_status(
+    json_t *value, struct group_member_probe *probe, char *why, size_t size)
 {
     const char *name, *status, *last, *detail;
     json_int_t latency_us;
@@ -214,8 +214,8 @@ static bool to_probe(json_t *value, struct group_member_probe *probe, char *why,
         snprintf(why, size, "%.100s", error.text);
         return false;
     }
-    status_is = value_of_name(name_of_outcome, status);
-    last_is = value_of_name(name_of_outcome, last);
+    status_is = find_enum_value_by_name(probe_outcome_to_string, status);
+    last_is = find_enum_value_by_name(probe_outcome_to_string, last);
     if (status_is < 0 || last_is < 0) {
         snprintf(why, size, "\"%.32s\" is not an outcome", status_is < 0 ? status : last);
         return false;
@@ -229,7 +229,8 @@ static bool to_probe(json_t *value, struct group_member_probe *probe, char *why,
     return true;
 }
 
-static bool to_probes(json_t *probes, struct group_member *member, char *why, size_t size)
+static bool parse_peer_probe_list(
+    json_t *probes, struct group_member *member, char *why, size_t size)
 {
     json_t *probe;
     size_t i;
@@ -240,7 +241,7 @@ static bool to_probes(json_t *probes, struct group_member *member, char *why, si
     }
     json_array_foreach(probes, i, probe)
     {
-        if (!to_probe(probe, &member->probe[i], why, size)) {
+        if (!parse_peer_probe_status(probe, &member->probe[i], why, size)) {
             return false;
         }
     }
@@ -248,7 +249,8 @@ static bool to_probes(json_t *probes, struct group_member *member, char *why, si
     return true;
 }
 
-static bool to_resources(json_t *value, struct group_member *member, char *why, size_t size)
+static bool parse_peer_resource_states(
+    json_t *value, struct group_member *member, char *why, size_t size)
 {
     const char *detail = json_string_value(json_object_get(value, "resource_detail")), *step,
                *error;
@@ -263,7 +265,7 @@ static bool to_resources(json_t *value, struct group_member *member, char *why, 
     json_array_foreach(states, i, name)
     {
         const char *word = json_is_string(name) ? json_string_value(name) : "";
-        int state = value_of_name(name_of_resource_state, word);
+        int state = find_enum_value_by_name(resource_state_to_string, word);
 
         if (state < 0) {
             snprintf(why, size, "\"%.32s\" is not a state of a resource", word);
@@ -282,32 +284,33 @@ static bool to_resources(json_t *value, struct group_member *member, char *why, 
     return true;
 }
 
-/* The words of a member's value, still in it. */
+/* The string fields of a peer's status; they point into the parsed JSON. */
 struct member_words {
     const char *state, *state_why, *running, *status_why, *healthy, *health_why, *blocked, *policy;
 };
 
-static bool to_member(
+static bool parse_peer_state_and_health(
     const struct member_words *words, struct group_member *member, char *why, size_t size)
 {
     struct baton_error error;
-    int running = value_of_name(name_of_answer, words->running);
-    int healthy = value_of_name(name_of_answer, words->healthy);
+    int running = find_enum_value_by_name(yes_no_unsure_to_string, words->running);
+    int healthy = find_enum_value_by_name(yes_no_unsure_to_string, words->healthy);
 
     if (running < 0 || healthy < 0) {
         snprintf(
-            why, size, "\"%.32s\" is not an answer", running < 0 ? words->running : words->healthy);
+            why, size, "\"%.32s\" is not yes, no or unsure",
+            running < 0 ? words->running : words->healthy);
         return false;
     }
     if (strcmp(words->state, fsm_state_name(FSM_UNKNOWN)) == 0) {
-        member->state = FSM_UNKNOWN; /* the way in, and no state of the machine */
+        member->state = FSM_UNKNOWN; /* the startup value, not a state of the state machine */
     } else if (fsm_state_parse(words->state, &member->state, &error) != BATON_OK) {
         snprintf(why, size, "%.150s", error.text);
         return false;
     }
-    member->blocked = value_of_name(name_of_hold, words->blocked);
+    member->blocked = find_enum_value_by_name(block_reason_to_string, words->blocked);
     if (member->blocked < 0) {
-        snprintf(why, size, "\"%.32s\" is not a hold", words->blocked);
+        snprintf(why, size, "\"%.32s\" is not a reason for blocking a group", words->blocked);
         return false;
     }
     member->running = (enum group_answer)running;
@@ -319,8 +322,8 @@ static bool to_member(
     return true;
 }
 
-/* A member that is not in maintenance has no such key. */
-static void to_maintenance(json_t *value, struct group_member *member)
+/* Parses the "maintenance" field of a peer's status, which exists only during maintenance. */
+static void parse_peer_maintenance(json_t *value, struct group_member *member)
 {
     json_int_t since_ms, until_ms;
     const char *why;
@@ -334,7 +337,7 @@ static void to_maintenance(json_t *value, struct group_member *member)
     }
 }
 
-static void to_prepare(json_t *value, struct group_member *member)
+static void parse_move_request_and_reply(json_t *value, struct group_member *member)
 {
     json_int_t id;
     const char *text;
@@ -349,73 +352,60 @@ static void to_prepare(json_t *value, struct group_member *member)
     }
 }
 
-static bool value_to_member(
-    const char *text, size_t len, struct group_member *member, char *why, size_t size)
+static bool parse_peer_status_json(
+    json_t *value, struct group_member *member, char *why, size_t size)
 {
-    json_t *value = value_load(text, len, why, size), *probes;
+    json_t *probes;
     struct member_words words;
     json_error_t error;
-    int rests;
-    bool good = false;
+    int unavailable;
 
-    if (value == NULL) {
-        return false;
-    }
-    memset(member, 0, sizeof *member);
     if (json_unpack_ex(
             value, &error, 0, "{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:s, s:s, s:o}", "state",
             &words.state, "state_why", &words.state_why, "running", &words.running, "status_why",
-            &words.status_why, "healthy", &words.healthy, "health_why", &words.health_why, "rests",
-            &rests, "blocked", &words.blocked, "policy", &words.policy, "probes", &probes) != 0) {
+            &words.status_why, "healthy", &words.healthy, "health_why", &words.health_why,
+            "unavailable", &unavailable, "blocked", &words.blocked, "policy", &words.policy,
+            "probes", &probes) != 0) {
         snprintf(why, size, "%.100s", error.text);
-    } else {
-        member->may_run = json_is_true(json_object_get(value, "may_run"));
-        member->has_listener = json_is_true(json_object_get(value, "listener"));
-        member->rests = rests != 0;
-        member->reported_wall_ms = json_integer_value(json_object_get(value, "reported"));
-        member->belief_scope = (uint32_t)json_integer_value(json_object_get(value, "scope"));
-        to_maintenance(value, member);
-        to_prepare(value, member);
-        good = to_member(&words, member, why, size) && to_probes(probes, member, why, size) &&
-               to_resources(value, member, why, size);
+        return false;
     }
-    json_decref(value);
-    return good;
+    member->may_run = json_is_true(json_object_get(value, "may_run"));
+    member->has_listener = json_is_true(json_object_get(value, "listener"));
+    member->unavailable = unavailable != 0;
+    member->reported_wall_ms = json_integer_value(json_object_get(value, "reported"));
+    member->belief_scope = (uint32_t)json_integer_value(json_object_get(value, "scope"));
+    parse_peer_maintenance(value, member);
+    parse_move_request_and_reply(value, member);
+    return parse_peer_state_and_health(&words, member, why, size) &&
+           parse_peer_probe_list(probes, member, why, size) &&
+           parse_peer_resource_states(value, member, why, size);
 }
 
 /* ---- Pause, forwarded command, answer -------------------------------------------------------- */
 
-static json_t *value_of_pause(const struct kv_pause *pause)
+static json_t *pause_state_to_json(const struct kv_pause *pause)
 {
     return json_pack(
         "{s:i, s:b, s:o}", "version", ETCD_VERSION, "paused", (int)pause->paused, "why",
-        text_json(pause->why));
+        text_to_json_string(pause->why));
 }
 
-static bool value_to_pause(
-    const char *text, size_t len, struct kv_pause *pause, char *why, size_t size)
+static bool parse_pause_state_json(json_t *value, struct kv_pause *pause, char *why, size_t size)
 {
-    json_t *value = value_load(text, len, why, size);
     json_error_t error;
     const char *reason;
     int is;
-    bool good = false;
 
-    if (value == NULL) {
-        return false;
-    }
     if (json_unpack_ex(value, &error, 0, "{s:b, s:s}", "paused", &is, "why", &reason) != 0) {
         snprintf(why, size, "%.100s", error.text);
-    } else {
-        pause->paused = is != 0;
-        COPY(pause->why, reason);
-        good = true;
+        return false;
     }
-    json_decref(value);
-    return good;
+    pause->paused = is != 0;
+    COPY(pause->why, reason);
+    return true;
 }
 
-static json_t *value_of_forwarded(const struct kv_command *wanted)
+static json_t *forwarded_command_to_json(const struct kv_command *wanted)
 {
     const struct forwarded_command *forwarded = &wanted->command;
     char text[24];
@@ -424,35 +414,33 @@ static json_t *value_of_forwarded(const struct kv_command *wanted)
     return json_pack(
         "{s:i, s:s, s:o, s:b, s:o, s:o, s:s, s:I}", "version", ETCD_VERSION, "command",
         group_command_name(forwarded->command), "node",
-        wanted->node[0] != '\0' ? text_json(wanted->node) : json_null(), "force",
-        (int)forwarded->force, "by", text_json(forwarded->by), "reason",
-        text_json(forwarded->reason), "nonce", text, "until", (json_int_t)forwarded->until_wall_ms);
+        wanted->node[0] != '\0' ? text_to_json_string(wanted->node) : json_null(), "force",
+        (int)forwarded->force, "by", text_to_json_string(forwarded->by), "reason",
+        text_to_json_string(forwarded->reason), "nonce", text, "until",
+        (json_int_t)forwarded->until_wall_ms);
 }
 
-static bool value_to_forwarded(
-    const char *text, size_t len, struct kv_command *wanted, char *why, size_t size)
+static bool parse_forwarded_command_json(
+    json_t *value, struct kv_command *wanted, char *why, size_t size)
 {
     struct forwarded_command *forwarded = &wanted->command;
-    json_t *value = value_load(text, len, why, size), *node;
+    json_t *node;
     const char *command, *by, *reason, *once;
     json_error_t error;
     int force, command_is;
-    bool good = false;
 
-    if (value == NULL) {
-        return false;
-    }
     if (json_unpack_ex(
             value, &error, 0, "{s:s, s:o, s:b, s:s, s:s, s:s}", "command", &command, "node", &node,
             "force", &force, "by", &by, "reason", &reason, "nonce", &once) != 0) {
         snprintf(why, size, "%.100s", error.text);
     } else if (
-        (command_is = value_of_name(name_of_command, command)) != GROUP_CMD_FAILOVER &&
+        (command_is = find_enum_value_by_name(operator_command_to_string, command)) !=
+            GROUP_CMD_FAILOVER &&
         command_is != GROUP_CMD_FAILBACK && command_is != GROUP_CMD_MAINTENANCE &&
         command_is != GROUP_CMD_MAINTAINED) {
         snprintf(why, size, "\"%.32s\" is not a command that can be forwarded", command);
     } else if (!json_is_null(node) && json_string_length(node) == 0) {
-        snprintf(why, size, "it names a node that is not in the configuration");
+        snprintf(why, size, "the command names a node that is not in the configuration");
     } else {
         forwarded->command = (enum group_command)command_is;
         forwarded->force = force != 0;
@@ -461,55 +449,47 @@ static bool value_to_forwarded(
         COPY(forwarded->reason, reason);
         COPY(wanted->node, json_is_null(node) ? "" : json_string_value(node));
         wanted->nonce = strtoull(once, NULL, 16);
-        good = true;
+        return true;
     }
-    json_decref(value);
-    return good;
+    return false;
 }
 
-static json_t *value_of_answer(const struct lease_answer *answer)
+static json_t *command_reply_to_json(const struct lease_answer *answer)
 {
     return json_pack(
         "{s:i, s:I, s:b, s:o}", "version", ETCD_VERSION, "id", (json_int_t)answer->id, "refused",
-        (int)answer->refused, "text", text_json(answer->text));
+        (int)answer->refused, "text", text_to_json_string(answer->text));
 }
 
-static bool value_to_answer(
-    const char *text, size_t len, struct lease_answer *answer, char *why, size_t size)
+static bool parse_command_reply_json(
+    json_t *value, struct lease_answer *answer, char *why, size_t size)
 {
-    json_t *value = value_load(text, len, why, size);
     json_error_t error;
     json_int_t id;
     const char *words;
     int refused;
-    bool good = false;
 
-    if (value == NULL) {
-        return false;
-    }
     if (json_unpack_ex(
             value, &error, 0, "{s:I, s:b, s:s}", "id", &id, "refused", &refused, "text", &words) !=
         0) {
         snprintf(why, size, "%.100s", error.text);
-    } else {
-        *answer = (struct lease_answer){.id = id, .refused = refused != 0};
-        COPY(answer->text, words);
-        good = true;
+        return false;
     }
-    json_decref(value);
-    return good;
+    *answer = (struct lease_answer){.id = id, .refused = refused != 0};
+    COPY(answer->text, words);
+    return true;
 }
 
 /* ---- Any of them ----------------------------------------------------------------------------- */
 
-char *value_write(const struct kv_value *value)
+char *etcd_serialize_value(const struct kv_value *value)
 {
     const void *what = value->bytes;
-    json_t *json = value->kind == KV_BATON     ? value_of_baton(what)
-                   : value->kind == KV_MEMBER  ? value_of_member(what)
-                   : value->kind == KV_PAUSE   ? value_of_pause(what)
-                   : value->kind == KV_COMMAND ? value_of_forwarded(what)
-                   : value->kind == KV_ANSWER  ? value_of_answer(what)
+    json_t *json = value->kind == KV_OWNER     ? group_owner_to_json(what)
+                   : value->kind == KV_MEMBER  ? peer_status_to_json(what)
+                   : value->kind == KV_PAUSE   ? pause_state_to_json(what)
+                   : value->kind == KV_COMMAND ? forwarded_command_to_json(what)
+                   : value->kind == KV_ANSWER  ? command_reply_to_json(what)
                                                : NULL;
     char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : strdup(what);
 
@@ -517,28 +497,34 @@ char *value_write(const struct kv_value *value)
     return text;
 }
 
-/* A value of that kind if `read` takes the text into `into`. */
+/* Parses `json` with `read` into a kv_value of `kind`; KV_UNREADABLE on failure. */
 #define READ(kind, read, into)                                                                     \
-    (read(text, len, &(into), why, sizeof why)                                                     \
+    (json != NULL && read(json, &(into), why, sizeof why)                                          \
          ? kv_value_new(kind, &(into), sizeof(into))                                               \
          : kv_value_new(KV_UNREADABLE, why, strlen(why) + 1))
 
-struct kv_value *value_read(const char *key, const char *text, size_t len)
+struct kv_value *etcd_parse_value(const char *key, const char *text, size_t len)
 {
     union {
-        struct kv_baton baton;
+        struct kv_owner grant;
         struct group_member member;
         struct kv_pause pause;
         struct kv_command command;
         struct lease_answer answer;
     } as;
     char why[GROUP_TEXT_MAX] = "";
+    json_t *json = parse_versioned_json(text, len, why, sizeof why);
+    struct kv_value *value;
 
     memset(&as, 0, sizeof as);
-    return strcmp(key, "baton") == 0          ? READ(KV_BATON, value_to_baton, as.baton)
-           : kv_below(key, "member/") != NULL ? READ(KV_MEMBER, value_to_member, as.member)
-           : strcmp(key, "pause") == 0        ? READ(KV_PAUSE, value_to_pause, as.pause)
-           : strcmp(key, "wish") == 0         ? READ(KV_COMMAND, value_to_forwarded, as.command)
-           : strcmp(key, "answer") == 0       ? READ(KV_ANSWER, value_to_answer, as.answer)
-                                              : kv_text(text);
+    value = strcmp(key, "owner") == 0 ? READ(KV_OWNER, parse_group_owner_json, as.grant)
+            : kv_strip_prefix(key, "member/") != NULL
+                ? READ(KV_MEMBER, parse_peer_status_json, as.member)
+            : strcmp(key, "pause") == 0 ? READ(KV_PAUSE, parse_pause_state_json, as.pause)
+            : strcmp(key, "command") == 0
+                ? READ(KV_COMMAND, parse_forwarded_command_json, as.command)
+            : strcmp(key, "answer") == 0 ? READ(KV_ANSWER, parse_command_reply_json, as.answer)
+                                         : kv_value_from_text(text);
+    json_decref(json);
+    return value;
 }

@@ -1,4 +1,4 @@
-/* "#< CLIXML", then <Objs> with one <S S="Error"> for each line that a console would show. */
+/* Converts PowerShell's CLIXML errors (<Objs>, one <S S="Error"> per console line) to text. */
 #include "live/windows/wsman/wsman.h"
 
 #include "base/text.h"
@@ -11,9 +11,9 @@
 
 #define MARK "#< CLIXML"
 
-/* "_x000D_" stands for a character that XML does not take (MS-PSRP 2.2.5.3.2). Sequences that
- * colour the text are left out. */
-static void put_decoded(FILE *out, const char *text)
+/* Writes `text` with escapes such as "_x000D_" decoded (MS-PSRP 2.2.5.3.2), and without ANSI colour
+ * sequences. */
+static void write_unescaped(FILE *out, const char *text)
 {
     bool colour = false;
 
@@ -35,16 +35,16 @@ static void put_decoded(FILE *out, const char *text)
     }
 }
 
-/* The lines that show the place of an error, and its category, begin with "+". The line before
- * them says "At line:1 char:1", in the host's language. */
-static bool is_detail(const char *line)
+/* Returns true for the lines that show an error's position and category, which begin with "+". They
+ * follow a localised line such as "At line:1 char:1". */
+static bool is_powershell_error_detail_line(const char *line)
 {
     return line[strspn(line, " ")] == '+';
 }
 
-/* Each error as one line. A console breaks a long message into several, and ends each error with a
- * line of blanks. */
-static void put_messages(FILE *out, char *lines)
+/* Writes each error message as one line. A console wraps a long message, and ends each error with a
+ * blank line. */
+static void write_one_line_per_error(FILE *out, char *lines)
 {
     bool in_message = true, begun = false;
 
@@ -56,7 +56,7 @@ static void put_messages(FILE *out, char *lines)
             fputs(begun ? "\n" : "", out);
             in_message = true;
             begun = false;
-        } else if (is_detail(line) || (lines != NULL && lines[0] == '+')) {
+        } else if (is_powershell_error_detail_line(line) || (lines != NULL && lines[0] == '+')) {
             in_message = in_message && !begun;
         } else if (in_message) {
             fputs(line, out);
@@ -66,7 +66,7 @@ static void put_messages(FILE *out, char *lines)
     fputs(begun ? "\n" : "", out);
 }
 
-static void put_errors(FILE *out, const char *xml, size_t len)
+static void write_clixml_errors(FILE *out, const char *xml, size_t len)
 {
     int flags = XML_PARSE_NONET | XML_PARSE_RECOVER | XML_PARSE_NOERROR | XML_PARSE_NOWARNING;
     char *copy = strndup(xml, len), *lines = NULL;
@@ -74,27 +74,27 @@ static void put_errors(FILE *out, const char *xml, size_t len)
     FILE *all = open_memstream(&lines, &size);
     xmlDoc *doc;
 
-    /* It is written in the console's code page, which XML does not know. */
-    text_mend(copy);
+    /* The text is in the console's code page, so invalid UTF-8 must be replaced before parsing. */
+    text_repair_utf8(copy);
     doc = xmlReadMemory(copy, (int)strlen(copy), NULL, "UTF-8", flags);
     for (xmlNode *root = xmlDocGetRootElement(doc), *node = root != NULL ? root->children : NULL;
          node != NULL; node = node->next) {
         xmlChar *stream = xmlGetNoNsProp(node, BAD_CAST "S"), *text = xmlNodeGetContent(node);
 
         if (xmlStrcasecmp(stream, BAD_CAST "Error") == 0 && text != NULL) {
-            put_decoded(all, (const char *)text);
+            write_unescaped(all, (const char *)text);
         }
         xmlFree(stream);
         xmlFree(text);
     }
     fclose(all);
-    put_messages(out, lines);
+    write_one_line_per_error(out, lines);
     xmlFreeDoc(doc);
     free(lines);
     free(copy);
 }
 
-char *wsman_clixml_text(const char *text, size_t len)
+char *wsman_clixml_to_text(const char *text, size_t len)
 {
     const char *end = text + len, *mark = memmem(text, len, MARK, strlen(MARK));
     char *plain = NULL;
@@ -116,7 +116,7 @@ char *wsman_clixml_text(const char *text, size_t len)
             xml_end = memmem(xml, (size_t)(end - xml), "</Objs>", 7);
             next = xml_end != NULL ? xml_end + 7 : end;
             fwrite(text, 1, (size_t)(xml - text), out);
-            put_errors(out, xml, (size_t)(next - xml));
+            write_clixml_errors(out, xml, (size_t)(next - xml));
         } else if (memmem(text, (size_t)(next - text), MARK, strlen(MARK)) == NULL) {
             fwrite(text, 1, (size_t)(next - text), out);
         }
@@ -126,9 +126,9 @@ char *wsman_clixml_text(const char *text, size_t len)
     return plain;
 }
 
-void wsman_clixml_replace(char **text, size_t *len)
+void wsman_convert_clixml_in_place(char **text, size_t *len)
 {
-    char *plain = *text != NULL ? wsman_clixml_text(*text, *len) : NULL;
+    char *plain = *text != NULL ? wsman_clixml_to_text(*text, *len) : NULL;
 
     if (plain != NULL) {
         free(*text);

@@ -1,4 +1,4 @@
-/* Names that envelopes are made of and answers are read by. */
+/* XML namespaces and URIs of WS-Management messages. */
 #ifndef BATON_LIVE_WINDOWS_WSMAN_NAMES_H
 #define BATON_LIVE_WINDOWS_WSMAN_NAMES_H
 

@@ -19,14 +19,14 @@ static const struct {
     [WSMAN_DELETE] = {"Delete", TRANSFER "Delete"},
 };
 
-/* ---- Pieces: `w` is the writer; libxml2 escapes every text ------------------------------- */
+/* ---- XML helpers; libxml2 escapes all text ---- */
 
 static void open_element(xmlTextWriter *w, const char *name)
 {
     xmlTextWriterStartElement(w, BAD_CAST name);
 }
 
-static void attribute(xmlTextWriter *w, const char *name, const char *value)
+static void write_attribute(xmlTextWriter *w, const char *name, const char *value)
 {
     xmlTextWriterWriteAttribute(w, BAD_CAST name, BAD_CAST value);
 }
@@ -36,143 +36,134 @@ static void close_element(xmlTextWriter *w)
     xmlTextWriterEndElement(w);
 }
 
-static void element(xmlTextWriter *w, const char *name, const char *text)
+static void write_element(xmlTextWriter *w, const char *name, const char *text)
 {
     xmlTextWriterWriteElement(w, BAD_CAST name, BAD_CAST text);
 }
 
-/* One that the host must understand, or refuse the message (DSP0226, 5.2). */
-static void must(xmlTextWriter *w, const char *name, const char *text)
+static void write_element_with_attribute(
+    xmlTextWriter *w, const char *name, const char *attribute, const char *value, const char *text)
 {
     open_element(w, name);
-    attribute(w, "s:mustUnderstand", "true");
+    write_attribute(w, attribute, value);
     xmlTextWriterWriteString(w, BAD_CAST text);
     close_element(w);
 }
 
-static void locale(xmlTextWriter *w, const char *name)
+/* Writes a header that the host must understand, or else reject the message (DSP0226, 5.2). */
+static void write_must_understand_header(xmlTextWriter *w, const char *name, const char *text)
+{
+    write_element_with_attribute(w, name, "s:mustUnderstand", "true", text);
+}
+
+static void write_locale(xmlTextWriter *w, const char *name)
 {
     open_element(w, name);
-    attribute(w, "s:mustUnderstand", "false");
-    attribute(w, "xml:lang", "en-US"); /* faults in words that we know */
+    write_attribute(w, "s:mustUnderstand", "false");
+    write_attribute(w, "xml:lang", "en-US"); /* request fault messages in English */
     close_element(w);
 }
 
-static void option(xmlTextWriter *w, const char *name, const char *value)
-{
-    open_element(w, "w:Option");
-    attribute(w, "Name", name);
-    xmlTextWriterWriteString(w, BAD_CAST value);
-    close_element(w);
-}
-
-/* xs:duration of XML Schema part 2, 3.2.6. */
-static const char *duration(int64_t ms, char *text, size_t size)
+/* Formats milliseconds as an xs:duration (XML Schema part 2, 3.2.6). */
+static const char *format_xs_duration(int64_t ms, char *text, size_t size)
 {
     snprintf(text, size, "PT%lld.%03dS", (long long)(ms / 1000), (int)(ms % 1000));
     return text;
 }
 
-/* ---- Header -------------------------------------------------------------------------------- */
-
-static void options(xmlTextWriter *w, const struct wsman_ask *ask)
+static void write_option_set(xmlTextWriter *w, const struct wsman_message *message)
 {
-    enum wsman_action action = ask->action;
+    enum wsman_action action = message->action;
 
     if (action != WSMAN_CREATE && action != WSMAN_COMMAND && action != WSMAN_RECEIVE) {
         return;
     }
     open_element(w, "w:OptionSet");
-    attribute(w, "s:mustUnderstand", "true");
+    write_attribute(w, "s:mustUnderstand", "true");
     if (action == WSMAN_CREATE) {
-        option(w, "WINRS_NOPROFILE", "TRUE");
-        option(w, "WINRS_CODEPAGE", "65001"); /* UTF-8 */
+        write_element_with_attribute(w, "w:Option", "Name", "WINRS_NOPROFILE", "TRUE");
+        write_element_with_attribute(w, "w:Option", "Name", "WINRS_CODEPAGE", "65001"); /* UTF-8 */
     } else if (action == WSMAN_COMMAND) {
-        option(w, "WINRS_CONSOLEMODE_STDIN", "FALSE");
-        option(w, "WINRS_SKIP_CMD_SHELL", "FALSE");
+        write_element_with_attribute(w, "w:Option", "Name", "WINRS_CONSOLEMODE_STDIN", "FALSE");
+        write_element_with_attribute(w, "w:Option", "Name", "WINRS_SKIP_CMD_SHELL", "FALSE");
     } else {
-        option(w, "WSMAN_CMDSHELL_OPTION_KEEPALIVE", "TRUE");
+        write_element_with_attribute(
+            w, "w:Option", "Name", "WSMAN_CMDSHELL_OPTION_KEEPALIVE", "TRUE");
     }
     close_element(w);
 }
 
-static void header(xmlTextWriter *w, const struct wsman_ask *ask)
+static void write_soap_header(xmlTextWriter *w, const struct wsman_message *message)
 {
     char text[64], size[16];
 
     snprintf(size, sizeof size, "%d", WSMAN_ENVELOPE_MAX);
     open_element(w, "s:Header");
-    must(w, "a:Action", actions[ask->action].uri);
-    locale(w, "p:DataLocale");
-    locale(w, "w:Locale");
-    must(w, "w:MaxEnvelopeSize", size);
-    element(w, "a:MessageID", ask->message_id);
-    element(w, "w:OperationTimeout", duration(ask->timeout_ms, text, sizeof text));
+    write_must_understand_header(w, "a:Action", actions[message->action].uri);
+    write_locale(w, "p:DataLocale");
+    write_locale(w, "w:Locale");
+    write_must_understand_header(w, "w:MaxEnvelopeSize", size);
+    write_element(w, "a:MessageID", message->message_id);
+    write_element(
+        w, "w:OperationTimeout", format_xs_duration(message->timeout_ms, text, sizeof text));
     open_element(w, "a:ReplyTo");
-    must(w, "a:Address", ANONYMOUS);
+    write_must_understand_header(w, "a:Address", ANONYMOUS);
     close_element(w);
-    must(w, "w:ResourceURI", RESOURCE_CMD);
-    element(w, "a:To", ask->to);
-    options(w, ask);
-    if (ask->shell != NULL) {
+    write_must_understand_header(w, "w:ResourceURI", RESOURCE_CMD);
+    write_element(w, "a:To", message->to);
+    write_option_set(w, message);
+    if (message->shell != NULL) {
         open_element(w, "w:SelectorSet");
-        open_element(w, "w:Selector");
-        attribute(w, "Name", "ShellId");
-        xmlTextWriterWriteString(w, BAD_CAST ask->shell);
-        close_element(w);
+        write_element_with_attribute(w, "w:Selector", "Name", "ShellId", message->shell);
         close_element(w);
     }
     close_element(w);
 }
 
-/* ---- Body ----------------------------------------------------------------------------------- */
-
-static void body_of_send(xmlTextWriter *w, const struct wsman_ask *ask)
+static void write_stdin_send_element(xmlTextWriter *w, const struct wsman_message *message)
 {
-    char *data = base64_encode(ask->input != NULL ? ask->input : "", ask->input_len);
+    char *data = base64_encode(message->input != NULL ? message->input : "", message->input_len);
 
     open_element(w, "r:Send");
     open_element(w, "r:Stream");
-    attribute(w, "Name", "stdin");
-    attribute(w, "CommandId", ask->command);
+    write_attribute(w, "Name", "stdin");
+    write_attribute(w, "CommandId", message->command);
     xmlTextWriterWriteString(w, BAD_CAST data);
     close_element(w);
     close_element(w);
     free(data);
 }
 
-static void body(xmlTextWriter *w, const struct wsman_ask *ask)
+static void write_soap_body(xmlTextWriter *w, const struct wsman_message *message)
 {
     char text[64];
 
-    switch (ask->action) {
+    switch (message->action) {
     case WSMAN_CREATE:
         open_element(w, "r:Shell");
-        element(w, "r:IdleTimeOut", duration(ask->idle_ms, text, sizeof text));
-        element(w, "r:InputStreams", "stdin");
-        element(w, "r:OutputStreams", "stdout stderr");
+        write_element(w, "r:IdleTimeOut", format_xs_duration(message->idle_ms, text, sizeof text));
+        write_element(w, "r:InputStreams", "stdin");
+        write_element(w, "r:OutputStreams", "stdout stderr");
         close_element(w);
         break;
     case WSMAN_COMMAND:
         open_element(w, "r:CommandLine");
-        element(w, "r:Command", ask->line);
+        write_element(w, "r:Command", message->line);
         close_element(w);
         break;
     case WSMAN_SEND:
-        body_of_send(w, ask);
+        write_stdin_send_element(w, message);
         break;
     case WSMAN_RECEIVE:
         open_element(w, "r:Receive");
-        open_element(w, "r:DesiredStream");
-        attribute(w, "CommandId", ask->command);
-        xmlTextWriterWriteString(w, BAD_CAST "stdout stderr");
-        close_element(w);
+        write_element_with_attribute(
+            w, "r:DesiredStream", "CommandId", message->command, "stdout stderr");
         close_element(w);
         break;
     case WSMAN_SIGNAL:
         open_element(w, "r:Signal");
-        attribute(w, "CommandId", ask->command);
-        element(w, "r:Code", TERMINATE);
+        write_attribute(w, "CommandId", message->command);
+        write_element(w, "r:Code", TERMINATE);
         close_element(w);
         break;
     case WSMAN_DELETE:
@@ -180,24 +171,24 @@ static void body(xmlTextWriter *w, const struct wsman_ask *ask)
     }
 }
 
-char *wsman_envelope(const struct wsman_ask *ask, size_t *len)
+char *wsman_format_envelope(const struct wsman_message *message, size_t *len)
 {
     xmlBuffer *buffer = xmlBufferCreate();
     xmlTextWriter *w = xmlNewTextWriterMemory(buffer, 0);
     char *text;
 
     open_element(w, "s:Envelope");
-    attribute(w, "xmlns:s", NS_SOAP);
-    attribute(w, "xmlns:a", NS_ADDR);
-    attribute(w, "xmlns:w", NS_WSMAN);
-    attribute(w, "xmlns:p", NS_WSMV);
-    attribute(w, "xmlns:r", NS_SHELL);
-    header(w, ask);
+    write_attribute(w, "xmlns:s", NS_SOAP);
+    write_attribute(w, "xmlns:a", NS_ADDR);
+    write_attribute(w, "xmlns:w", NS_WSMAN);
+    write_attribute(w, "xmlns:p", NS_WSMV);
+    write_attribute(w, "xmlns:r", NS_SHELL);
+    write_soap_header(w, message);
     open_element(w, "s:Body");
-    body(w, ask);
+    write_soap_body(w, message);
     close_element(w);
     close_element(w);
-    xmlFreeTextWriter(w); /* all of it is in the buffer then */
+    xmlFreeTextWriter(w); /* flushes the writer into the buffer */
     *len = (size_t)xmlBufferLength(buffer);
     text = strdup((const char *)xmlBufferContent(buffer));
     xmlBufferFree(buffer);

@@ -2,6 +2,7 @@
 #include "names.h"
 
 #include "base/base64.h"
+#include "live/util.h"
 
 #include <errno.h>
 #include <libxml/parser.h>
@@ -10,31 +11,65 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- The tree ------------------------------------------------------------------------------ */
+#define NO_ADMINISTRATOR                                                                           \
+    "access denied: the account is not an administrator. On the server: Add-LocalGroupMember "     \
+    "-SID S-1-5-32-544 -Member ACCOUNT"
 
-static bool is(const xmlNode *node, const char *ns, const char *name)
+/* Fault codes of a Windows host, from winerror.h and wsmerror.h. */
+static const struct {
+    uint32_t code;
+    enum wsman_fault kind;
+    const char *message;
+} faults[] = {
+    {5, WSMAN_FAULT_OTHER, NO_ADMINISTRATOR},
+    {2147942405u, WSMAN_FAULT_OTHER, NO_ADMINISTRATOR},
+    {995, WSMAN_FAULT_OTHER, "the command was aborted before it finished"},
+    {1115, WSMAN_FAULT_OTHER, "the host is shutting down"},
+    {1726, WSMAN_FAULT_OTHER,
+     "the remote procedure call failed: the host's WinRM service has stopped"},
+    {2147943515u, WSMAN_FAULT_OTHER, "the host is shutting down"},
+    {2147942606u, WSMAN_FAULT_OTHER,
+     "the command line is too long: send the script on standard input"},
+    {2150858793u, WSMAN_FAULT_AGAIN, "no output yet"},
+    {232, WSMAN_FAULT_GONE, "PowerShell has exited on the host"},
+    {2147942632u, WSMAN_FAULT_GONE, "PowerShell has exited on the host"},
+    {2150858843u, WSMAN_FAULT_GONE, "the shell does not exist on the host"},
+    {2150858816u, WSMAN_FAULT_GONE, "the WinRM resource does not exist on the host"},
+    {2147943418u, WSMAN_FAULT_GONE, "the shell was deleted while the command ran"},
+    {2150859173u, WSMAN_FAULT_OTHER,
+     "too many shells are open on the host: close some, or raise MaxShellsPerUser (winrm set "
+     "winrm/config/winrs)"},
+    {2150859174u, WSMAN_FAULT_OTHER,
+     "too many commands are running on the host: raise MaxConcurrentOperationsPerUser (winrm set "
+     "winrm/config/service)"},
+    {2150859071u, WSMAN_FAULT_OTHER, "too many users have a shell open on the host"},
+    {2150858770u, WSMAN_FAULT_OTHER, "the host can't be reached, or WinRM is not set up on it"},
+    {2150858778u, WSMAN_FAULT_OTHER, "the host rejects the request as invalid"},
+};
+
+static bool is_element(const xmlNode *node, const char *ns, const char *name)
 {
     return node->type == XML_ELEMENT_NODE && node->ns != NULL && node->ns->href != NULL &&
            strcmp((const char *)node->ns->href, ns) == 0 &&
            strcmp((const char *)node->name, name) == 0;
 }
 
-static xmlNode *child(const xmlNode *parent, const char *ns, const char *name)
+static xmlNode *find_child_element(const xmlNode *parent, const char *ns, const char *name)
 {
     for (xmlNode *node = parent != NULL ? parent->children : NULL; node != NULL;
          node = node->next) {
-        if (is(node, ns, name)) {
+        if (is_element(node, ns, name)) {
             return node;
         }
     }
     return NULL;
 }
 
-/* The first one of that name below `node`; answers nest no deeper than libxml2 lets them. */
-static xmlNode *find_xml_child(xmlNode *node, const char *ns, const char *name)
+/* Returns the first descendant with the given name. libxml2's depth limit bounds the recursion. */
+static xmlNode *find_descendant(xmlNode *node, const char *ns, const char *name)
 {
     for (xmlNode *at = node != NULL ? node->children : NULL; at != NULL; at = at->next) {
-        xmlNode *found = is(at, ns, name) ? at : find_xml_child(at, ns, name);
+        xmlNode *found = is_element(at, ns, name) ? at : find_descendant(at, ns, name);
 
         if (found != NULL) {
             return found;
@@ -43,8 +78,8 @@ static xmlNode *find_xml_child(xmlNode *node, const char *ns, const char *name)
     return NULL;
 }
 
-/* Its text without blanks around it; false where it has none or it does not healthy. */
-static bool text_of(const xmlNode *node, char *out, size_t size)
+/* Copies the element's trimmed text. Returns false if it is empty or does not fit. */
+static bool read_element_text(const xmlNode *node, char *out, size_t size)
 {
     xmlChar *text = node != NULL ? xmlNodeGetContent(node) : NULL;
     const char *from = text != NULL ? (const char *)text : "";
@@ -60,7 +95,7 @@ static bool text_of(const xmlNode *node, char *out, size_t size)
     return len > 0 && len < size;
 }
 
-static bool attribute(xmlNode *node, const char *name, char *out, size_t size)
+static bool read_attribute(xmlNode *node, const char *name, char *out, size_t size)
 {
     xmlChar *text = xmlGetNoNsProp(node, BAD_CAST name);
     bool fits = text != NULL && strlen((const char *)text) < size;
@@ -70,52 +105,51 @@ static bool attribute(xmlNode *node, const char *name, char *out, size_t size)
     return fits;
 }
 
-/* ---- Faults ---------------------------------------------------------------------------------- */
-
-/* SOAP 1.2 part 1, 5.4; in its Detail the WSManFault of MS-WSMV. */
-static void read_fault(xmlNode *fault, struct wsman_answer *answer)
+/* Reads a SOAP fault (SOAP 1.2 part 1, 5.4), whose Detail holds the WSManFault of MS-WSMV. */
+static void read_fault(xmlNode *fault, struct wsman_response *answer)
 {
-    xmlNode *detail = find_xml_child(fault, NS_FAULT, "WSManFault");
-    char code[16], text[256];
-    const char *known;
+    xmlNode *detail = find_descendant(fault, NS_FAULT, "WSManFault");
+    char text[256], number[16];
+    uint32_t code = 0;
 
     answer->faulty = true;
-    if (detail != NULL && attribute(detail, "Code", code, sizeof code)) {
-        answer->code = (uint32_t)strtoul(code, NULL, 10);
+    if (detail != NULL && read_attribute(detail, "Code", number, sizeof number)) {
+        code = (uint32_t)strtoul(number, NULL, 10);
     }
-    answer->fault = wsman_fault_kind(answer->code);
-    known = wsman_fault_words(answer->code);
-    if (!text_of(find_xml_child(fault, NS_FAULT, "Message"), text, sizeof text)) {
-        text_of(find_xml_child(fault, NS_SOAP, "Text"), text, sizeof text);
+    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+        if (faults[i].code == code) {
+            answer->fault = faults[i].kind;
+            snprintf(answer->why, sizeof answer->why, "%s", faults[i].message);
+            return;
+        }
+    }
+    if (!read_element_text(find_descendant(fault, NS_FAULT, "Message"), text, sizeof text)) {
+        read_element_text(find_descendant(fault, NS_SOAP, "Text"), text, sizeof text);
     }
     for (char *at = text; *at != '\0'; at++) {
         if ((unsigned char)*at < 32) {
             *at = ' ';
         }
     }
-    if (known != NULL) {
-        snprintf(answer->why, sizeof answer->why, "%s", known);
-    } else if (answer->code != 0) {
+    if (code != 0) {
         snprintf(
-            answer->why, sizeof answer->why, "fault %u: %s", (unsigned)answer->code,
+            answer->why, sizeof answer->why, "fault %u: %s", (unsigned)code,
             text[0] != '\0' ? text : "the host gives no reason");
     } else {
         snprintf(
             answer->why, sizeof answer->why, "%s",
-            text[0] != '\0' ? text : "a fault for which the host gives no reason");
+            text[0] != '\0' ? text : "the host returned a fault and gives no reason");
     }
 }
 
-/* ---- Receive --------------------------------------------------------------------------------- */
-
-static enum baton_err add_stream(
+static enum baton_err append_base64_decoded_output(
     struct wsman_stream *stream, xmlNode *node, struct baton_error *error)
 {
     xmlChar *text = xmlNodeGetContent(node);
     size_t len = 0;
     char *data, *to = (char *)text;
 
-    for (const char *from = to; *from != '\0'; from++) { /* blanks may stand in it */
+    for (const char *from = to; *from != '\0'; from++) { /* base64 may contain white space */
         if (strchr(" \t\r\n", *from) == NULL) {
             *to++ = *from;
         }
@@ -124,43 +158,42 @@ static enum baton_err add_stream(
     data = base64_decode((const char *)text, &len);
     xmlFree(text);
     if (data == NULL) {
-        return baton_fail(error, BATON_INVALID, "a stream of the answer is not base64");
+        return baton_fail(error, BATON_INVALID, "an output stream in the response is not base64");
     }
-    stream->text = realloc(stream->text, stream->len + len + 1);
-    memcpy(stream->text + stream->len, data, len + 1);
-    stream->len += len;
+    util_append_bytes(&stream->text, &stream->len, data, len);
     free(data);
     return BATON_OK;
 }
 
-/* MS-WSMV: ReceiveResponse, with Stream and CommandState. */
-static enum baton_err read_received(
-    const struct wsman_ask *ask, xmlNode *body, struct wsman_answer *answer,
+/* Reads the Stream and CommandState elements of a ReceiveResponse (MS-WSMV). */
+static enum baton_err read_receive_response(
+    const struct wsman_message *message, xmlNode *body, struct wsman_response *answer,
     struct baton_error *error)
 {
-    xmlNode *response = child(body, NS_SHELL, "ReceiveResponse");
+    xmlNode *response = find_child_element(body, NS_SHELL, "ReceiveResponse");
     char text[128], *end;
 
     if (response == NULL) {
-        return baton_fail(error, BATON_INVALID, "the answer to Receive has no ReceiveResponse");
+        return baton_fail(error, BATON_INVALID, "the response to Receive has no ReceiveResponse");
     }
     for (xmlNode *node = response->children; node != NULL; node = node->next) {
         enum baton_err err = BATON_OK;
 
-        if (!is(node, NS_SHELL, "Stream") && !is(node, NS_SHELL, "CommandState")) {
+        if (!is_element(node, NS_SHELL, "Stream") && !is_element(node, NS_SHELL, "CommandState")) {
             continue;
         }
-        if (attribute(node, "CommandId", text, sizeof text) &&
-            strcasecmp(text, ask->command) != 0) {
-            return baton_fail(error, BATON_INVALID, "the answer is about another command");
+        if (read_attribute(node, "CommandId", text, sizeof text) &&
+            strcasecmp(text, message->command) != 0) {
+            return baton_fail(error, BATON_INVALID, "the response is for another command");
         }
-        if (is(node, NS_SHELL, "Stream")) {
-            attribute(node, "Name", text, sizeof text);
-            err =
-                add_stream(strcmp(text, "stderr") == 0 ? &answer->err : &answer->out, node, error);
-        } else if (attribute(node, "State", text, sizeof text)) {
+        if (is_element(node, NS_SHELL, "Stream")) {
+            read_attribute(node, "Name", text, sizeof text);
+            err = append_base64_decoded_output(
+                strcmp(text, "stderr") == 0 ? &answer->err : &answer->out, node, error);
+        } else if (read_attribute(node, "State", text, sizeof text)) {
             answer->done = strcmp(text, STATE_DONE) == 0;
-            answer->has_exit = text_of(child(node, NS_SHELL, "ExitCode"), text, sizeof text);
+            answer->has_exit = read_element_text(
+                find_child_element(node, NS_SHELL, "ExitCode"), text, sizeof text);
             errno = 0;
             answer->exit_code = answer->has_exit ? strtoll(text, &end, 10) : 0;
             if (answer->has_exit && (errno != 0 || *end != '\0')) {
@@ -175,44 +208,43 @@ static enum baton_err read_received(
     return BATON_OK;
 }
 
-/* ---- All ------------------------------------------------------------------------------------- */
-
-static enum baton_err read_created(
-    xmlNode *body, struct wsman_answer *answer, struct baton_error *error)
+static enum baton_err read_create_response(
+    xmlNode *body, struct wsman_response *answer, struct baton_error *error)
 {
-    xmlNode *id = find_xml_child(body, NS_SHELL, "ShellId");
+    xmlNode *id = find_descendant(body, NS_SHELL, "ShellId");
     char name[32];
 
-    if (id == NULL) { /* some say it in the selector of WS-Transfer's ResourceCreated only */
-        id = find_xml_child(body, NS_WSMAN, "Selector");
+    if (id == NULL) { /* some hosts send the ID only as a selector of ResourceCreated */
+        id = find_descendant(body, NS_WSMAN, "Selector");
         if (id != NULL &&
-            (!attribute(id, "Name", name, sizeof name) || strcmp(name, "ShellId") != 0)) {
+            (!read_attribute(id, "Name", name, sizeof name) || strcmp(name, "ShellId") != 0)) {
             id = NULL;
         }
     }
-    return text_of(id, answer->shell, sizeof answer->shell)
+    return read_element_text(id, answer->shell, sizeof answer->shell)
                ? BATON_OK
-               : baton_fail(error, BATON_INVALID, "the answer to Create names no shell");
+               : baton_fail(error, BATON_INVALID, "the response to Create has no shell ID");
 }
 
-static enum baton_err read_body(
-    const struct wsman_ask *ask, xmlNode *body, struct wsman_answer *answer,
+static enum baton_err read_soap_body(
+    const struct wsman_message *message, xmlNode *body, struct wsman_response *answer,
     struct baton_error *error)
 {
     xmlNode *response;
 
-    switch (ask->action) {
+    switch (message->action) {
     case WSMAN_CREATE:
-        return read_created(body, answer, error);
+        return read_create_response(body, answer, error);
     case WSMAN_COMMAND:
-        response = child(body, NS_SHELL, "CommandResponse");
-        if (!text_of(
-                child(response, NS_SHELL, "CommandId"), answer->command, sizeof answer->command)) {
-            return baton_fail(error, BATON_INVALID, "the answer to Command names no command");
+        response = find_child_element(body, NS_SHELL, "CommandResponse");
+        if (!read_element_text(
+                find_child_element(response, NS_SHELL, "CommandId"), answer->command,
+                sizeof answer->command)) {
+            return baton_fail(error, BATON_INVALID, "the response to Command has no command ID");
         }
         break;
     case WSMAN_RECEIVE:
-        return read_received(ask, body, answer, error);
+        return read_receive_response(message, body, answer, error);
     case WSMAN_SEND:
     case WSMAN_SIGNAL:
     case WSMAN_DELETE:
@@ -222,59 +254,61 @@ static enum baton_err read_body(
 }
 
 static enum baton_err read_envelope(
-    const struct wsman_ask *ask, const xmlDoc *doc, struct wsman_answer *answer,
+    const struct wsman_message *message, const xmlDoc *doc, struct wsman_response *answer,
     struct baton_error *error)
 {
     xmlNode *root = xmlDocGetRootElement(doc), *header, *body, *fault;
     char relates[WSMAN_ID_MAX * 2];
 
     if (doc->intSubset != NULL) {
-        return baton_fail(error, BATON_INVALID, "the answer has a document type: refused");
+        return baton_fail(
+            error, BATON_INVALID,
+            "the response has a document type declaration, which is not allowed");
     }
-    if (root == NULL || !is(root, NS_SOAP, "Envelope")) {
-        return baton_fail(error, BATON_INVALID, "the answer is not a SOAP envelope");
+    if (root == NULL || !is_element(root, NS_SOAP, "Envelope")) {
+        return baton_fail(error, BATON_INVALID, "the response is not a SOAP envelope");
     }
-    header = child(root, NS_SOAP, "Header");
-    body = child(root, NS_SOAP, "Body");
+    header = find_child_element(root, NS_SOAP, "Header");
+    body = find_child_element(root, NS_SOAP, "Body");
     if (body == NULL) {
-        return baton_fail(error, BATON_INVALID, "the answer has no body");
+        return baton_fail(error, BATON_INVALID, "the response has no SOAP body");
     }
-    fault = child(body, NS_SOAP, "Fault");
-    text_of(child(header, NS_ADDR, "RelatesTo"), relates, sizeof relates);
-    /* A message that could not be read is answered by a fault that relates to nothing. */
-    if (strcasecmp(relates, ask->message_id) != 0 && (fault == NULL || relates[0] != '\0')) {
-        return baton_fail(error, BATON_INVALID, "the answer relates to another message");
+    fault = find_child_element(body, NS_SOAP, "Fault");
+    read_element_text(find_child_element(header, NS_ADDR, "RelatesTo"), relates, sizeof relates);
+    /* If the host could not parse the request, its fault has no RelatesTo. */
+    if (strcasecmp(relates, message->message_id) != 0 && (fault == NULL || relates[0] != '\0')) {
+        return baton_fail(error, BATON_INVALID, "the response relates to another message");
     }
     if (fault != NULL) {
         read_fault(fault, answer);
         return BATON_OK;
     }
-    return read_body(ask, body, answer, error);
+    return read_soap_body(message, body, answer, error);
 }
 
-enum baton_err wsman_read(
-    const struct wsman_ask *ask, const char *text, size_t len, struct wsman_answer *answer,
-    struct baton_error *error)
+enum baton_err wsman_parse_response(
+    const struct wsman_message *message, const char *text, size_t len,
+    struct wsman_response *answer, struct baton_error *error)
 {
     int flags = XML_PARSE_NONET | XML_PARSE_NOCDATA | XML_PARSE_NOERROR | XML_PARSE_NOWARNING;
     enum baton_err err;
     xmlDoc *doc;
 
     memset(answer, 0, sizeof *answer);
-    if (len > WSMAN_ANSWER_MAX) {
+    if (len > WSMAN_RESPONSE_MAX) {
         return baton_fail(
-            error, BATON_LIMIT, "the answer is longer than %d bytes", WSMAN_ANSWER_MAX);
+            error, BATON_LIMIT, "the response is longer than %d bytes", WSMAN_RESPONSE_MAX);
     }
     doc = xmlReadMemory(text, (int)len, NULL, NULL, flags);
     if (doc == NULL) {
-        return baton_fail(error, BATON_INVALID, "the answer is not XML, or is cut off");
+        return baton_fail(error, BATON_INVALID, "the response is not XML, or is cut off");
     }
-    err = read_envelope(ask, doc, answer, error);
+    err = read_envelope(message, doc, answer, error);
     xmlFreeDoc(doc);
     return err;
 }
 
-void wsman_answer_fini(struct wsman_answer *answer)
+void wsman_response_fini(struct wsman_response *answer)
 {
     free(answer->out.text);
     free(answer->err.text);

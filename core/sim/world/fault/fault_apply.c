@@ -1,4 +1,4 @@
-/* What each fault does to the model. */
+/* Applies each kind of fault to the model. */
 #include "base/memory.h"
 #include "sim/world/internal.h"
 
@@ -7,27 +7,27 @@
 
 /* ---- Nodes ----------------------------------------------------------------------------------- */
 
-/* Of the Batons that are there. */
-static void hang_instances(struct sim *sim, int place, bool hung)
+/* Hangs or resumes all daemons that run on the host `place`. */
+static void set_daemons_hung(struct sim *sim, int place, bool hung)
 {
     for (int i = 0; i < SIM_INSTANCES; i++) {
         struct sim_instance *instance = &sim->instance[i];
 
-        if (sim_instance_place(instance) == place && (instance->place >= SIM_NODE) == sim->peers &&
+        if (sim_daemon_get_host(instance) == place && (instance->place >= SIM_NODE) == sim->peers &&
             instance->hung != hung) {
-            sim_instance_hang(instance, hung, instance->stopped);
+            sim_daemon_set_suspended(instance, hung, instance->stopped);
         }
     }
 }
 
-static void strike_node(struct sim *sim, const struct sim_fault *fault)
+static void apply_node_fault(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
 
     if (fault->place == SIM_CONTROLLER && sim->home != GROUP_NOBODY) {
         node = sim->home;
     } else if (fault->place < SIM_NODE) {
-        hang_instances(sim, fault->place, fault->kind == SIM_HANG);
+        set_daemons_hung(sim, fault->place, fault->kind == SIM_HANG);
         return;
     }
     if (fault->kind == SIM_RECOVER) {
@@ -38,13 +38,13 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
     if (fault->kind == SIM_CRASH) {
         model_power_off(sim, node);
     } else if (fault->kind == SIM_REPLACE) {
-        model_replace(sim, node);
+        model_replace_machine(sim, node);
     } else if (fault->kind == SIM_DELAY_WRITES) {
         sim->node[node].delays_writes = true;
     } else if (fault->kind == SIM_SHUT_DOWN) {
         lifecycle_shut_down(sim, node);
     } else if (fault->kind == SIM_HANG_WATCHER) {
-        watcher_hang(sim, node);
+        self_fencing_hang_watcher(sim, node);
     } else if (fault->kind == SIM_HANG_DISK) {
         sim->node[node].disk_hangs = true;
     } else if (fault->kind == SIM_FILL_NODE_DISK) {
@@ -53,116 +53,114 @@ static void strike_node(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].locked = true;
     } else if (fault->kind == SIM_HANG) {
         if (sim->node[node].on && !sim->node[node].hung) {
-            sim_guardian_node_hangs(sim, node);
+            sim_guardian_schedule_watchdog_reset(sim, node);
             sim->node[node].hung_at_ms = sim->now_ms;
         }
         sim->node[node].hung = sim->node[node].on;
-        hang_instances(sim, SIM_NODE + node, sim->node[node].on);
+        set_daemons_hung(sim, SIM_NODE + node, sim->node[node].on);
     } else if (sim->node[node].old.exists) {
-        model_put_back(sim, node);
+        model_restore_machine(sim, node);
     } else if (!sim->node[node].on) {
         model_boot(sim, node);
-    } else if (watcher_is_overdue(sim, node) && sim->node[node].system != SIM_WINDOWS) {
-        watcher_expire(sim, node);
+    } else if (
+        self_fencing_expired_while_hung(sim, node) && sim->node[node].system != SIM_WINDOWS) {
+        self_fencing_on_lease_expiry(sim, node);
     } else if (sim->node[node].hung) {
-        if (watcher_is_overdue(sim, node)) {
-            watcher_expire(sim, node);
+        if (self_fencing_expired_while_hung(sim, node)) {
+            self_fencing_on_lease_expiry(sim, node);
         }
-        sim_guardian_node_goes_on(sim, node);
+        sim_guardian_on_node_resume(sim, node);
         sim->node[node].hung = false;
         sim->node[node].suspended_ms += sim->now_ms - sim->node[node].hung_at_ms;
-        sim_response_unpark(sim, node);
-        hang_instances(sim, SIM_NODE + node, false);
+        sim_response_resume_requests(sim, NULL, node);
+        set_daemons_hung(sim, SIM_NODE + node, false);
     }
 }
 
-/* ---- Things ---------------------------------------------------------------------------------- */
+/* ---- Resources ---- */
 
-static void strike_thing(
-    struct sim *sim, int node, struct sim_thing *thing, const struct sim_fault *fault)
+static void apply_resource_fault(
+    struct sim *sim, int node, struct sim_resource *resource, const struct sim_fault *fault)
 {
-    enum sim_fault_kind kind = fault->kind;
-    bool was_up = thing->up, crashed = thing->crashed;
+    bool was_up = resource->up, crashed = resource->crashed;
 
-    switch (kind) {
+    switch (fault->kind) {
     case SIM_CRASH_SERVICE:
-        model_set(sim, node, thing, false);
-        thing->crashed = was_up || crashed;
+        model_set_resource_state(sim, node, resource, false);
+        resource->crashed = was_up || crashed;
         break;
     case SIM_HANG_SERVICE:
-        thing->hung = thing->up;
+        resource->hung = resource->up;
         break;
     case SIM_SLOW_SERVICE:
-        thing->slow = true;
+        resource->slow = true;
         break;
     case SIM_JAM_SERVICE:
-        thing->jammed = true;
-        thing->hung = thing->up;
+        resource->jammed = true;
+        resource->hung = resource->up;
         break;
     case SIM_BREAK_SERVICE:
-        thing->broken = true;
+        resource->broken = true;
         break;
     case SIM_RECOVER_SERVICE:
-        thing->hung = thing->slow = thing->broken = thing->jammed = false;
-        sim_request_hang_up(sim, node);
+        resource->hung = resource->slow = resource->broken = resource->jammed = false;
+        sim_request_close_dead_connections(sim, node);
         if (crashed && sim->node[node].on) {
-            model_set(sim, node, thing, true);
-            exclusion_start_by_hand(thing);
+            model_set_resource_state(sim, node, resource, true);
+            resource->manual = SIM_MANUAL_UNSEEN;
         }
-        lifecycle_repair(sim, node, thing, kind);
+        lifecycle_apply_fault(sim, node, resource, fault);
         break;
     case SIM_REFUSE_STOP:
-        thing->keeps_up = true;
+        resource->keeps_up = true;
         break;
     case SIM_REFUSE_START:
-        thing->keeps_down = true;
+        resource->keeps_down = true;
         break;
-    case SIM_OBEY:
-        thing->keeps_up = thing->keeps_down = false;
-        lifecycle_repair(sim, node, thing, kind);
+    case SIM_ALLOW_START_STOP:
+        resource->keeps_up = resource->keeps_down = false;
+        lifecycle_apply_fault(sim, node, resource, fault);
         break;
     case SIM_BRING_UP:
-        model_set(sim, node, thing, true);
+        model_set_resource_state(sim, node, resource, true);
         if (!was_up) {
-            exclusion_start_by_hand(thing);
+            resource->manual = SIM_MANUAL_UNSEEN;
         }
         break;
     case SIM_BRING_DOWN:
-        model_set(sim, node, thing, false);
+        model_set_resource_state(sim, node, resource, false);
         break;
     default:
-        lifecycle_strike(sim, node, thing, fault);
+        lifecycle_apply_fault(sim, node, resource, fault);
     }
 }
 
-static void strike_things(struct sim *sim, const struct sim_fault *fault)
+static void apply_fault_to_resources(struct sim *sim, const struct sim_fault *fault)
 {
     int at = fault->place - SIM_NODE, i;
     struct sim_node *node = &sim->node[at];
     char name[SIM_NAME_MAX];
     bool found = false;
 
-    fault_thing(sim, fault, name);
-    if (strcmp(name, "service") == 0) { /* all, also those that nobody has asked for yet */
-        fault_targets_make_services(sim, at);
+    fault_resolve_resource_name(sim, fault, name);
+    if (strcmp(name, "service") == 0) { /* all services, including those not created yet */
+        fault_targets_create_services(sim, at);
     }
-    for (i = 0; i < node->n_things; i++) {
-        if (model_means(name, node->thing[i].name)) {
+    for (i = 0; i < node->n_resources; i++) {
+        if (model_resource_name_matches(name, node->resource[i].name)) {
             found = true;
-            strike_thing(sim, at, &node->thing[i], fault);
+            apply_resource_fault(sim, at, &node->resource[i], fault);
         }
     }
     if (!found) {
-        strike_thing(sim, at, model_thing(sim, at, name), fault);
+        apply_resource_fault(sim, at, model_get_or_create_resource(sim, at, name), fault);
     }
 }
 
 /* ---- Links, share, clocks -------------------------------------------------------------------- */
 
-static void strike_one_way(struct sim *sim, const struct sim_fault *fault, int from, int to)
+static void apply_one_way_link_fault(struct sim_link *link, const struct sim_fault *fault)
 {
-    struct sim_link *link = &sim->link[from][to];
-
     if (fault->kind == SIM_CUT) {
         link->cut = true;
     } else if (fault->kind == SIM_LOSSY) {
@@ -174,17 +172,18 @@ static void strike_one_way(struct sim *sim, const struct sim_fault *fault, int f
     }
 }
 
-static void strike_link(struct sim *sim, const struct sim_fault *fault)
+static void apply_link_fault(struct sim *sim, const struct sim_fault *fault)
 {
-    int from = model_real_place(sim, fault->place), to = model_real_place(sim, fault->other);
+    int from = model_resolve_controller_host(sim, fault->place),
+        to = model_resolve_controller_host(sim, fault->other);
 
-    strike_one_way(sim, fault, from, to);
+    apply_one_way_link_fault(&sim->link[from][to], fault);
     if (!fault->one_way) {
-        strike_one_way(sim, fault, to, from);
+        apply_one_way_link_fault(&sim->link[to][from], fault);
     }
 }
 
-static void strike_share(struct sim *sim, const struct sim_fault *fault)
+static void apply_file_share_fault(struct sim *sim, const struct sim_fault *fault)
 {
     enum sim_share share = fault->kind == SIM_LOSE_SHARE        ? SIM_SHARE_GONE
                            : fault->kind == SIM_READ_ONLY_SHARE ? SIM_SHARE_READ_ONLY
@@ -198,9 +197,9 @@ static void strike_share(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
-static void strike_clock(struct sim *sim, const struct sim_fault *fault)
+static void apply_clock_fault(struct sim *sim, const struct sim_fault *fault)
 {
-    int place = model_real_place(sim, fault->place);
+    int place = model_resolve_controller_host(sim, fault->place);
     int node = place < SIM_NODE ? GROUP_NOBODY : place - SIM_NODE;
     int64_t ahead_ms = model_wall_ms(sim, node) - SIM_WALL_MS - sim->now_ms;
     double ppm = node == GROUP_NOBODY ? sim->drift_ppm : sim->node[node].drift_ppm;
@@ -221,7 +220,7 @@ static void strike_clock(struct sim *sim, const struct sim_fault *fault)
         sim->node[node].clock_at_ms = sim->now_ms;
         sim->node[node].drift_ppm = ppm;
         sim->node[node].jumped_ms += fault->kind == SIM_JUMP_CLOCK ? fault->ms : 0;
-        sim_instance_clock_changed(sim, node, &before);
+        sim_daemon_on_clock_change(sim, node, &before);
     }
 }
 
@@ -243,7 +242,7 @@ static void remove_injected_faults(struct sim *sim, const struct sim_fault *faul
     sim->n_injected = kept;
 }
 
-static void strike_action(struct sim *sim, const struct sim_fault *fault)
+static void add_or_remove_command_fault(struct sim *sim, const struct sim_fault *fault)
 {
     struct sim_injected_fault *injected;
 
@@ -262,9 +261,9 @@ static void strike_action(struct sim *sim, const struct sim_fault *fault)
     snprintf(injected->effect, sizeof injected->effect, "%s", fault->what);
 }
 
-/* ---- All ------------------------------------------------------------------------------------- */
+/* ---- Other faults, and dispatch ---- */
 
-static void strike_journal(struct sim *sim, const struct sim_fault *fault)
+static void set_journal_disk_full(struct sim *sim, const struct sim_fault *fault)
 {
     int i;
 
@@ -275,23 +274,23 @@ static void strike_journal(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
-static void strike_baton(struct sim *sim, const struct sim_fault *fault)
+static void apply_peer_fault(struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
     struct sim_instance *instance = &sim->instance[1 + node];
 
     if (fault->kind == SIM_KILL_GUARDIAN) {
         sim_guardian_kill(sim, node);
-    } else if (fault->kind == SIM_FORGET_FENCING_TOKEN) {
+    } else if (fault->kind == SIM_LOSE_FENCING_TOKEN) {
         memset(&sim->node[node].fencing_token, 0, sizeof sim->node[node].fencing_token);
     } else if (
         sim->node[node].on && !instance->killed &&
-        instance->stopped != (fault->kind == SIM_HANG_BATON)) {
-        sim_instance_hang(instance, instance->hung, fault->kind == SIM_HANG_BATON);
+        instance->stopped != (fault->kind == SIM_HANG_DAEMON)) {
+        sim_daemon_set_suspended(instance, instance->hung, fault->kind == SIM_HANG_DAEMON);
     }
 }
 
-static void strike_addresses(struct sim *sim, const struct sim_fault *fault)
+static void apply_address_fault(struct sim *sim, const struct sim_fault *fault)
 {
     for (int i = 0; i < sim->n_addresses; i++) {
         struct sim_address *address = &sim->address[i];
@@ -307,7 +306,7 @@ static void strike_addresses(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
-static void strike_flag(struct sim *sim, enum sim_fault_kind kind)
+static void apply_fence_hook_or_etcd_fault(struct sim *sim, enum sim_fault_kind kind)
 {
     switch (kind) {
     case SIM_FENCE_FAILS:
@@ -320,52 +319,52 @@ static void strike_flag(struct sim *sim, enum sim_fault_kind kind)
         sim->veto = kind == SIM_VETO;
         break;
     default:
-        sim_store_strike(sim, kind);
+        sim_store_apply_fault(sim, kind);
     }
 }
 
 void fault_apply(struct sim *sim, const struct sim_fault *fault)
 {
-    if (fault->kind == SIM_HANG_BATON || fault->kind == SIM_RECOVER_BATON ||
-        fault->kind == SIM_KILL_GUARDIAN || fault->kind == SIM_FORGET_FENCING_TOKEN) {
-        strike_baton(sim, fault);
+    if (fault->kind == SIM_HANG_DAEMON || fault->kind == SIM_RECOVER_DAEMON ||
+        fault->kind == SIM_KILL_GUARDIAN || fault->kind == SIM_LOSE_FENCING_TOKEN) {
+        apply_peer_fault(sim, fault);
         return;
     }
-    switch (sim_fault_row(fault->kind)->shape) {
+    switch (sim_fault_definition(fault->kind)->shape) {
     case SIM_SHAPE_NODE:
-        strike_node(sim, fault);
+        apply_node_fault(sim, fault);
         break;
     case SIM_SHAPE_SERVICE:
     case SIM_SHAPE_SERVICE_TIME:
-    case SIM_SHAPE_THING:
-        strike_things(sim, fault);
+    case SIM_SHAPE_RESOURCE:
+        apply_fault_to_resources(sim, fault);
         break;
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
-        strike_link(sim, fault);
-        sim_store_wake(sim);
+        apply_link_fault(sim, fault);
+        sim_store_retry_etcd_requests(sim);
         break;
     case SIM_SHAPE_SHARE:
-        strike_share(sim, fault);
+        apply_file_share_fault(sim, fault);
         break;
     case SIM_SHAPE_CLOCK:
-        strike_clock(sim, fault);
+        apply_clock_fault(sim, fault);
         break;
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
-        strike_action(sim, fault);
+        add_or_remove_command_fault(sim, fault);
         break;
     case SIM_SHAPE_ADDRESS:
-        strike_addresses(sim, fault);
+        apply_address_fault(sim, fault);
         break;
     case SIM_SHAPE_NONE:
-        strike_flag(sim, fault->kind);
+        apply_fence_hook_or_etcd_fault(sim, fault->kind);
         break;
     case SIM_SHAPE_JOURNAL:
-        strike_journal(sim, fault);
+        set_journal_disk_full(sim, fault);
         break;
     case SIM_SHAPE_TIME:
-        sim_response_postpone(sim, sim_response_next(sim), fault->ms);
+        sim_response_postpone(sim, sim_response_find_next_due(sim), fault->ms);
         break;
     }
 }

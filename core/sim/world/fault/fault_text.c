@@ -1,111 +1,78 @@
-/* Faults as a scenario writes them, and in words. */
+/* Formats faults in scenario syntax and as sentences. */
+#include "base/text.h"
 #include "sim/world/internal.h"
 
 #include <math.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
-struct writer {
-    char *text;
-    size_t size, len;
-};
-
-static void put_formatted(struct writer *w, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void put_formatted(struct writer *w, const char *format, ...)
+/* Appends `before`, and then `text` as a Lua string. */
+static void append_quoted_string(struct text_buffer *out, const char *before, const char *text)
 {
-    va_list args;
-    int len;
-
-    if (w->len + 1 >= w->size) {
-        return;
-    }
-    va_start(args, format);
-    len = vsnprintf(w->text + w->len, w->size - w->len, format, args);
-    va_end(args);
-    w->len += len > 0 ? (size_t)len : 0;
-    if (w->len >= w->size) {
-        w->len = w->size - 1;
-    }
-}
-
-static void put_quoted_text(struct writer *w, const char *text)
-{
-    put_formatted(w, "\"");
+    text_append(out, "%s\"", before);
     for (; *text != '\0'; text++) {
         if (*text == '"' || *text == '\\') {
-            put_formatted(w, "\\%c", *text);
+            text_append(out, "\\%c", *text);
         } else if ((unsigned char)*text < ' ' || *text == 127) {
-            put_formatted(w, "\\%03d", *text);
+            text_append(out, "\\%03d", *text);
         } else {
-            put_formatted(w, "%c", *text);
+            text_append(out, "%c", *text);
         }
     }
-    put_formatted(w, "\"");
+    text_append(out, "\"");
 }
 
-/* With a point whatever the locale, and no more digits than it has. */
-static void put_micro(struct writer *w, int64_t micro)
+/* Appends `before`, and then the fault's numeric argument times `factor`, without trailing zeros
+ * and regardless of the locale. Appends nothing if the fault has no such argument. */
+static void append_number(
+    struct text_buffer *out, const char *before, const struct sim_fault *fault, int factor)
 {
-    unsigned long long whole, part;
+    const struct sim_fault_definition *row = sim_fault_definition(fault->kind);
+    long long micro = factor * (row->in_ms ? fault->ms * 1000 : llround(fault->value * 1e6));
+    long long magnitude = micro < 0 ? -micro : micro, part = magnitude % 1000000;
     int digits = 6;
 
-    put_formatted(w, "%s", micro < 0 ? "-" : "");
-    whole = (unsigned long long)(micro < 0 ? -micro : micro);
-    part = whole % 1000000;
-    whole /= 1000000;
-    put_formatted(w, "%llu", whole);
+    if (row->least == row->most) {
+        return;
+    }
+    text_append(out, "%s%s%lld", before, micro < 0 ? "-" : "", magnitude / 1000000);
     while (part != 0 && part % 10 == 0) {
         part /= 10;
         digits--;
     }
     if (part != 0) {
-        put_formatted(w, ".%0*llu", digits, part);
+        text_append(out, ".%0*lld", digits, part);
     }
 }
 
-static int64_t micro_of(const struct sim_fault *fault)
-{
-    return sim_fault_row(fault->kind)->in_ms ? fault->ms * 1000
-                                             : (int64_t)llround(fault->value * 1e6);
-}
-
-static const char *service_of(const struct sim_fault *fault)
+static const char *get_service_name(const struct sim_fault *fault)
 {
     const char *what = fault->what;
 
     return strncmp(what, "service:", 8) == 0 ? what + 8 : strcmp(what, "service") == 0 ? "" : what;
 }
 
-/* ---- As it is written ------------------------------------------------------------------------ */
+/* ---- Scenario syntax ---- */
 
-static void put_options(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
+static void append_options(
+    struct text_buffer *out, const struct sim *sim, const struct sim_fault *fault)
 {
     bool on = fault->place != SIM_NOWHERE, times = fault->times > 0;
 
-    if (!on && !times) {
-        return;
-    }
-    put_formatted(w, ", { ");
     if (on) {
-        put_formatted(w, "on = ");
-        put_quoted_text(w, sim_place_name(sim, fault->place));
+        append_quoted_string(out, ", { on = ", sim_host_name(sim, fault->place));
     }
-    put_formatted(w, "%s", on && times ? ", " : "");
     if (times) {
-        put_formatted(w, "times = %d", fault->times);
+        text_append(out, "%stimes = %d", on ? ", " : ", { ", fault->times);
     }
-    put_formatted(w, " }");
+    text_append(out, "%s", on || times ? " }" : "");
 }
 
-static void put_arguments(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
+static void append_arguments(
+    struct text_buffer *out, const struct sim *sim, const struct sim_fault *fault)
 {
-    enum sim_shape shape = sim_fault_row(fault->kind)->shape;
-    const char *place = sim_place_name(sim, fault->place);
+    const char *place = sim_host_name(sim, fault->place);
 
-    switch (shape) {
+    switch (sim_fault_definition(fault->kind)->shape) {
     case SIM_SHAPE_NONE:
     case SIM_SHAPE_NODE:
     case SIM_SHAPE_SHARE:
@@ -113,340 +80,205 @@ static void put_arguments(struct writer *w, const struct sim *sim, const struct 
         break;
     case SIM_SHAPE_ADDRESS:
         if (fault->what[0] != '\0') {
-            put_quoted_text(w, fault->what);
+            append_quoted_string(out, "", fault->what);
         }
         break;
     case SIM_SHAPE_SERVICE:
     case SIM_SHAPE_SERVICE_TIME:
-    case SIM_SHAPE_THING:
-        put_quoted_text(w, place);
-        if (shape == SIM_SHAPE_SERVICE_TIME) {
-            put_formatted(w, ", ");
-            put_micro(w, micro_of(fault));
+        append_quoted_string(out, "", place);
+        append_number(out, ", ", fault, 1);
+        if (get_service_name(fault)[0] != '\0') {
+            append_quoted_string(out, ", ", get_service_name(fault));
         }
-        if (service_of(fault)[0] != '\0' || shape == SIM_SHAPE_THING) {
-            put_formatted(w, ", ");
-            put_quoted_text(w, shape == SIM_SHAPE_THING ? fault->what : service_of(fault));
-        }
+        break;
+    case SIM_SHAPE_RESOURCE:
+        append_quoted_string(out, "", place);
+        append_quoted_string(out, ", ", fault->what);
         break;
     case SIM_SHAPE_LINK:
     case SIM_SHAPE_LINK_VALUE:
-        put_quoted_text(w, place);
-        put_formatted(w, ", ");
-        put_quoted_text(w, sim_place_name(sim, fault->other));
-        if (shape == SIM_SHAPE_LINK_VALUE) {
-            put_formatted(w, ", ");
-            put_micro(w, micro_of(fault));
-        }
-        put_formatted(w, "%s", fault->one_way ? ", { one_way = true }" : "");
+        append_quoted_string(out, "", place);
+        append_quoted_string(out, ", ", sim_host_name(sim, fault->other));
+        append_number(out, ", ", fault, 1);
+        text_append(out, "%s", fault->one_way ? ", { one_way = true }" : "");
         break;
     case SIM_SHAPE_CLOCK:
-        put_quoted_text(w, place);
-        put_formatted(w, ", ");
-        put_micro(w, micro_of(fault));
+        append_quoted_string(out, "", place);
+        append_number(out, ", ", fault, 1);
         break;
     case SIM_SHAPE_ACTION:
     case SIM_SHAPE_ACTION_TIME:
-        put_quoted_text(w, fault->what);
-        if (shape == SIM_SHAPE_ACTION_TIME) {
-            put_formatted(w, ", ");
-            put_micro(w, micro_of(fault));
-        }
-        put_options(w, sim, fault);
+        append_quoted_string(out, "", fault->what);
+        append_number(out, ", ", fault, 1);
+        append_options(out, sim, fault);
         break;
     case SIM_SHAPE_TIME:
-        put_micro(w, micro_of(fault));
+        append_number(out, "", fault, 1);
         break;
     }
 }
 
-void sim_fault_print(const struct sim *sim, const struct sim_fault *fault, char *text, size_t size)
+void sim_fault_format_as_lua(
+    const struct sim *sim, const struct sim_fault *fault, char *text, size_t size)
 {
-    const struct sim_fault_row *row = sim_fault_row(fault->kind);
-    struct writer w = {text, size, 0};
+    const struct sim_fault_definition *row = sim_fault_definition(fault->kind);
+    struct text_buffer out = {text, size, 0};
 
     if (row->shape == SIM_SHAPE_NODE ||
         (row->shape == SIM_SHAPE_SHARE && fault->place != SIM_NOWHERE) ||
         (row->shape == SIM_SHAPE_JOURNAL && fault->place >= SIM_NODE) ||
-        (row->shape == SIM_SHAPE_SERVICE && service_of(fault)[0] == '\0')) {
-        put_formatted(&w, "%s ", row->name);
-        put_quoted_text(&w, sim_place_name(sim, fault->place));
+        (row->shape == SIM_SHAPE_SERVICE && get_service_name(fault)[0] == '\0')) {
+        text_append(&out, "%s", row->name);
+        append_quoted_string(&out, " ", sim_host_name(sim, fault->place));
         return;
     }
-    put_formatted(&w, "%s(", row->name);
-    put_arguments(&w, sim, fault);
-    put_formatted(&w, ")");
+    text_append(&out, "%s(", row->name);
+    append_arguments(&out, sim, fault);
+    text_append(&out, ")");
 }
 
-/* ---- In words -------------------------------------------------------------------------------- */
+/* ---- Sentences ---- */
 
-static void say_service(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
-{
-    static const struct {
-        enum sim_fault_kind kind;
-        const char *one, *all; /* what happens to it, to them */
-    } words[] = {
-        {SIM_CRASH_SERVICE, "crashes", "crash"},
-        {SIM_HANG_SERVICE, "hangs", "hang"},
-        {SIM_SLOW_SERVICE, "answers 10 s late", "answer 10 s late"},
-        {SIM_JAM_SERVICE, "hangs, also after a restart", "hang, also after a restart"},
-        {SIM_BREAK_SERVICE, "answers and does no work", "answer and do no work"},
-        {SIM_RECOVER_SERVICE, "is well again", "are well again"},
-        {SIM_REFUSE_STOP, "refuses to stop", "refuse to stop"},
-        {SIM_REFUSE_START, "refuses to start", "refuse to start"},
-        {SIM_CRASH_LOOP, "crashes after each start", "crash after each start"},
-        {SIM_FAIL_UNIT, "keeps running, but its unit has failed",
-         "keep running, but their units have failed"},
-        {SIM_RUN_OUTSIDE_UNIT, "is started by hand outside its unit",
-         "are started by hand outside their units"},
-        {SIM_END_OUTSIDE_UNIT, "no longer runs outside its unit",
-         "no longer run outside their units"},
-        {SIM_SLOW_START, "starts slowly", "start slowly"},
-        {SIM_SLOW_STOP, "stops slowly", "stop slowly"},
-        {SIM_QUEUE_START, "waits in the job queue at each start",
-         "wait in the job queue at each start"},
-        {SIM_SURVIVE_STOP, "survives a stop", "survive a stop"},
-        {SIM_SURVIVE_KILL, "survives a stop and a kill", "survive a stop and a kill"},
-        {SIM_OBEY, "can be stopped and started again", "can be stopped and started again"},
-    };
-    const char *service = service_of(fault);
-    size_t i = 0;
+/* The words before and after a fault's argument, which is its node, resource, address or number. */
+static const struct {
+    const char *before, *after;
+    const char *plural; /* replaces `before` in a fault of all services of a node */
+} phrases[SIM_FAULTS] = {
+    [SIM_CRASH] = {"", " crashes", NULL},
+    [SIM_HANG] = {"", " hangs", NULL},
+    [SIM_HANG_DISK] = {"", " has a disk that hangs", NULL},
+    [SIM_FILL_NODE_DISK] = {"", " has a full disk", NULL},
+    [SIM_REFUSE_LOGIN] = {"", " refuses the login", NULL},
+    [SIM_REPLACE] = {"", " is replaced by another machine", NULL},
+    [SIM_DELAY_WRITES] = {"", " keeps written data in its page cache, unflushed", NULL},
+    [SIM_SHUT_DOWN] = {"", " shuts down", NULL},
+    [SIM_HANG_WATCHER] = {"", " has a self-fencing watcher that hangs", NULL},
+    [SIM_RECOVER] = {"", " resumes", NULL},
+    [SIM_CRASH_SERVICE] = {"crashes", "", "crash"},
+    [SIM_HANG_SERVICE] = {"hangs", "", "hang"},
+    [SIM_SLOW_SERVICE] = {"answers 10 s late", "", "answer 10 s late"},
+    [SIM_JAM_SERVICE] = {"hangs, also after a restart", "", "hang, also after a restart"},
+    [SIM_BREAK_SERVICE] = {"responds with errors", "", "respond with errors"},
+    [SIM_CRASH_LOOP] = {"crashes after each start", "", "crash after each start"},
+    [SIM_RECOVER_SERVICE] = {"recovers", "", "recover"},
+    [SIM_FAIL_UNIT] =
+        {"keeps running, but its unit has failed", "", "keep running, but their units have failed"},
+    [SIM_RUN_OUTSIDE_UNIT] =
+        {"is started by hand outside its systemd unit", "",
+         "are started by hand outside their systemd units"},
+    [SIM_END_OUTSIDE_UNIT] =
+        {"no longer runs outside its systemd unit", "",
+         "no longer run outside their systemd units"},
+    [SIM_REFUSE_STOP] = {"refuses to stop", "", "refuse to stop"},
+    [SIM_REFUSE_START] = {"refuses to start", "", "refuse to start"},
+    [SIM_SLOW_START] = {"starts slowly: ", " s", "start slowly: "},
+    [SIM_SLOW_STOP] = {"stops slowly: ", " s", "stop slowly: "},
+    [SIM_QUEUE_START] =
+        {"waits in systemd's job queue at each start: ", " s",
+         "wait in systemd's job queue at each start: "},
+    [SIM_SURVIVE_STOP] = {"survives a stop", "", "survive a stop"},
+    [SIM_SURVIVE_KILL] = {"survives a stop and a kill", "", "survive a stop and a kill"},
+    [SIM_ALLOW_START_STOP] =
+        {"no longer fails to start or stop (the injected fault is removed)", "",
+         "no longer fail to start or stop (the injected fault is removed)"},
+    [SIM_BRING_UP] = {"somebody brings ", " up", NULL},
+    [SIM_BRING_DOWN] = {"somebody takes ", " down", NULL},
+    [SIM_CUT] = {"is cut", "", NULL},
+    [SIM_LOSSY] = {"loses ", " % of its packets", NULL},
+    [SIM_SLOW] = {"is slower by ", " s", NULL},
+    [SIM_RESTORE_LINK] = {"is repaired", "", NULL},
+    [SIM_LOSE_SHARE] = {"the share is gone", "", NULL},
+    [SIM_READ_ONLY_SHARE] = {"the share is read-only", "", NULL},
+    [SIM_RESTORE_SHARE] = {"the share is available again", "", NULL},
+    [SIM_JUMP_CLOCK] = {"jumps by ", " s", NULL},
+    [SIM_DRIFT_CLOCK] = {"drifts by ", " ppm", NULL},
+    [SIM_ACTION_FAILS] = {"fails", "", NULL},
+    [SIM_ACTION_SLOW] = {"takes ", " s longer", NULL},
+    [SIM_ACTION_LATE] = {"arrives ", " s later", NULL},
+    [SIM_ACTION_TWICE] = {"arrives once more ", " s later", NULL},
+    [SIM_ACTION_LIES] = {"does nothing and reports success", "", NULL},
+    [SIM_ACTION_DENIES] = {"reports failure though it works", "", NULL},
+    [SIM_ACTION_WORKS] = {"works again", "", NULL},
+    [SIM_FENCE_FAILS] = {"fencing fails", "", NULL},
+    [SIM_FENCE_LIES] = {"fencing reports success and does nothing", "", NULL},
+    [SIM_FENCE_WORKS] = {"fencing works", "", NULL},
+    [SIM_VETO] = {"a hook vetoes planned moves", "", NULL},
+    [SIM_NO_VETO] = {"hooks no longer veto moves", "", NULL},
+    [SIM_STEAL_ADDRESS] = {"another machine answers for ", "", NULL},
+    [SIM_RELEASE_ADDRESS] = {"no other machine answers for ", " any more", NULL},
+    [SIM_MISS_ADDRESS] =
+        {"the network's ARP caches miss the next move of ", " until it is announced again", NULL},
+    [SIM_FILL_DISK] = {"the journal's disk is full", "", NULL},
+    [SIM_FREE_DISK] = {"the journal's disk has room again", "", NULL},
+    [SIM_POSTPONE] = {"the next response arrives ", " s later", NULL},
+    [SIM_HANG_DAEMON] = {"batond on ", " hangs", NULL},
+    [SIM_RECOVER_DAEMON] = {"batond on ", " resumes", NULL},
+    [SIM_KILL_GUARDIAN] = {"the guardian of ", " is killed", NULL},
+    [SIM_LOSE_STORE] = {"the lease store stops responding", "", NULL},
+    [SIM_RESTORE_STORE] =
+        {"the lease store is available again, and each lease restarts its TTL", "", NULL},
+    [SIM_RESTORE_STORE_LATE] =
+        {"the lease store is available again, and leases that expired meanwhile are gone", "",
+         NULL},
+    [SIM_ROLL_BACK_STORE] =
+        {"the lease store is rolled back to before the last change of owner", "", NULL},
+    [SIM_LOSE_FENCING_TOKEN] = {"", " loses its fencing token", NULL},
+};
 
-    while (words[i].kind != fault->kind) {
-        i++;
-    }
-    put_formatted(
-        w, "%s on %s %s", service[0] != '\0' ? service : "the services",
-        sim_place_name(sim, fault->place), service[0] != '\0' ? words[i].one : words[i].all);
-    if (sim_fault_row(fault->kind)->in_ms) {
-        put_formatted(w, ": ");
-        put_micro(w, micro_of(fault));
-        put_formatted(w, " s");
-    }
-}
-
-static void say_link(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
-{
-    put_formatted(
-        w, "the link %s %s %s %s ", fault->one_way ? "from" : "between",
-        sim_place_name(sim, fault->place), fault->one_way ? "to" : "and",
-        sim_place_name(sim, fault->other));
-    if (fault->kind == SIM_CUT) {
-        put_formatted(w, "is cut");
-    } else if (fault->kind == SIM_RESTORE_LINK) {
-        put_formatted(w, "is repaired");
-    } else if (fault->kind == SIM_LOSSY) {
-        put_formatted(w, "loses ");
-        put_micro(w, micro_of(fault) * 100);
-        put_formatted(w, " %% of its packets");
-    } else {
-        put_formatted(w, "is slower by ");
-        put_micro(w, micro_of(fault));
-        put_formatted(w, " s");
-    }
-}
-
-static void say_share(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
-{
-    const char *what = fault->kind == SIM_LOSE_SHARE        ? "is gone"
-                       : fault->kind == SIM_READ_ONLY_SHARE ? "can only be read"
-                                                            : "is there again";
-
-    put_formatted(
-        w, "the share %s %s%s", what, fault->place == SIM_NOWHERE ? "everywhere" : "on ",
-        fault->place == SIM_NOWHERE ? "" : sim_place_name(sim, fault->place));
-}
-
-static void say_clock(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
-{
-    put_formatted(
-        w, "the clock of %s %s ", sim_place_name(sim, fault->place),
-        fault->kind == SIM_JUMP_CLOCK ? "jumps by" : "drifts by");
-    put_micro(w, micro_of(fault));
-    put_formatted(w, fault->kind == SIM_JUMP_CLOCK ? " s" : " ppm");
-}
-
-static void say_action(struct writer *w, const struct sim *sim, const struct sim_fault *fault)
-{
-    put_formatted(w, "%s ", fault->what);
-    if (fault->kind == SIM_ACTION_FAILS) {
-        put_formatted(w, "fails");
-    } else if (fault->kind == SIM_ACTION_LIES) {
-        put_formatted(w, "does nothing and reports success");
-    } else if (fault->kind == SIM_ACTION_DENIES) {
-        put_formatted(w, "reports failure though it works");
-    } else if (fault->kind == SIM_ACTION_WORKS) {
-        put_formatted(w, "works again");
-    } else if (fault->kind == SIM_ACTION_LATE || fault->kind == SIM_ACTION_TWICE) {
-        put_formatted(w, "arrives %s", fault->kind == SIM_ACTION_TWICE ? "once more " : "");
-        put_micro(w, micro_of(fault));
-        put_formatted(w, " s later");
-    } else {
-        put_formatted(w, "takes ");
-        put_micro(w, micro_of(fault));
-        put_formatted(w, " s longer");
-    }
-    if (fault->place != SIM_NOWHERE) {
-        put_formatted(w, " on %s", sim_place_name(sim, fault->place));
-    }
-    if (fault->times > 0) {
-        put_formatted(w, ", %d time%s", fault->times, fault->times == 1 ? "" : "s");
-    }
-}
-
-static void say_address(struct writer *w, const struct sim_fault *fault)
-{
-    const char *which = fault->what[0] != '\0' ? fault->what : "the floating address";
-
-    if (fault->kind == SIM_STEAL_ADDRESS) {
-        put_formatted(w, "another machine answers for %s", which);
-    } else if (fault->kind == SIM_GIVE_ADDRESS_BACK) {
-        put_formatted(w, "no other machine answers for %s any more", which);
-    } else {
-        put_formatted(w, "the next move of %s is missed until it is announced again", which);
-    }
-}
-
-static const char *plain(enum sim_fault_kind kind)
-{
-    switch (kind) {
-    case SIM_FENCE_FAILS:
-        return "fencing fails";
-    case SIM_FENCE_LIES:
-        return "fencing reports success and does nothing";
-    case SIM_FENCE_WORKS:
-        return "fencing works";
-    case SIM_VETO:
-        return "a hook says no to planned moves";
-    case SIM_NO_VETO:
-        return "no hook says no any more";
-    case SIM_LOSE_STORE:
-        return "the lease store answers nobody";
-    case SIM_RESTORE_STORE:
-        return "the lease store is there again, and leases start their ttl again";
-    case SIM_RESTORE_STORE_LATE:
-        return "the lease store is there again, and what ran out meanwhile is gone";
-    case SIM_ROLL_BACK_STORE:
-        return "the lease store is put back to what it was before the last grant";
-    case SIM_FILL_DISK:
-        return "the journal's disk is full";
-    default:
-        return "the journal's disk has room again";
-    }
-}
-
-static const char *node_words(const struct sim *sim, const struct sim_fault *fault)
+static const char *get_fault_description_suffix(
+    const struct sim *sim, const struct sim_fault *fault)
 {
     int node = fault->place - SIM_NODE;
 
-    if (fault->kind == SIM_CRASH) {
-        return "crashes";
+    if (fault->kind == SIM_RECOVER && node >= 0 && node < sim->n_nodes) {
+        if (sim->node[node].old.exists) {
+            return " is swapped back to its original machine";
+        }
+        if (!sim->node[node].on) {
+            return " boots";
+        }
     }
-    if (fault->kind == SIM_HANG) {
-        return "hangs";
-    }
-    if (fault->kind == SIM_HANG_DISK) {
-        return "has a disk that hangs";
-    }
-    if (fault->kind == SIM_FILL_NODE_DISK) {
-        return "has a full disk";
-    }
-    if (fault->kind == SIM_DELAY_WRITES) {
-        return "keeps its writes in its cache";
-    }
-    if (fault->kind == SIM_HANG_WATCHER) {
-        return "has a watcher that hangs";
-    }
-    if (fault->kind == SIM_SHUT_DOWN) {
-        return "shuts down";
-    }
-    if (fault->kind == SIM_REFUSE_LOGIN) {
-        return "refuses the login";
-    }
-    if (fault->kind == SIM_REPLACE) {
-        return "is another machine from now on";
-    }
-    if (node >= 0 && node < sim->n_nodes && sim->node[node].old.exists) {
-        return "is the old machine again";
-    }
-    return node >= 0 && node < sim->n_nodes && !sim->node[node].on ? "boots" : "goes on";
-}
-
-/* False: it is none of a Baton's. */
-static bool say_baton(struct writer *w, const char *place, enum sim_fault_kind kind)
-{
-    switch (kind) {
-    case SIM_HANG_BATON:
-        put_formatted(w, "the Baton of %s hangs", place);
-        return true;
-    case SIM_RECOVER_BATON:
-        put_formatted(w, "the Baton of %s goes on", place);
-        return true;
-    case SIM_KILL_GUARDIAN:
-        put_formatted(w, "the guardian of %s is killed", place);
-        return true;
-    case SIM_FORGET_FENCING_TOKEN:
-        put_formatted(w, "%s forgets its fencing token", place);
-        return true;
-    default:
-        return false;
-    }
+    return phrases[fault->kind].after;
 }
 
 void sim_fault_describe(
     const struct sim *sim, const struct sim_fault *fault, char *text, size_t size)
 {
-    const char *place = sim_place_name(sim, fault->place);
-    struct writer w = {text, size, 0};
+    enum sim_shape shape = sim_fault_definition(fault->kind)->shape;
+    const char *place = sim_host_name(sim, fault->place), *service = get_service_name(fault);
+    const char *before = phrases[fault->kind].before, *argument = "";
+    bool of_action = shape == SIM_SHAPE_ACTION || shape == SIM_SHAPE_ACTION_TIME;
+    struct text_buffer out = {text, size, 0};
 
-    if (say_baton(&w, place, fault->kind)) {
-        return;
+    if (shape == SIM_SHAPE_NODE) {
+        text_append(&out, "%s", fault->place == SIM_CONTROLLER ? "the " : "");
+        argument = place;
+    } else if (shape == SIM_SHAPE_SERVICE || shape == SIM_SHAPE_SERVICE_TIME) {
+        text_append(&out, "%s on %s ", service[0] != '\0' ? service : "the services", place);
+        before = service[0] != '\0' ? before : phrases[fault->kind].plural;
+    } else if (shape == SIM_SHAPE_RESOURCE) {
+        argument = fault->what;
+    } else if (shape == SIM_SHAPE_ADDRESS) {
+        argument = fault->what[0] != '\0' ? fault->what : "the floating address";
+    } else if (shape == SIM_SHAPE_LINK || shape == SIM_SHAPE_LINK_VALUE) {
+        text_append(
+            &out, "the link %s %s %s %s ", fault->one_way ? "from" : "between", place,
+            fault->one_way ? "to" : "and", sim_host_name(sim, fault->other));
+    } else if (shape == SIM_SHAPE_CLOCK) {
+        text_append(&out, "the clock of %s ", place);
+    } else if (of_action) {
+        text_append(&out, "%s ", fault->what);
     }
-    switch (sim_fault_row(fault->kind)->shape) {
-    case SIM_SHAPE_ADDRESS:
-        say_address(&w, fault);
-        break;
-    case SIM_SHAPE_NONE:
-        put_formatted(&w, "%s", plain(fault->kind));
-        break;
-    case SIM_SHAPE_JOURNAL:
-        put_formatted(&w, "%s", plain(fault->kind));
-        if (fault->place >= SIM_NODE) {
-            put_formatted(&w, " on %s", place);
-        }
-        break;
-    case SIM_SHAPE_NODE:
-        put_formatted(
-            &w, "%s%s %s", fault->place == SIM_CONTROLLER ? "the " : "", place,
-            node_words(sim, fault));
-        break;
-    case SIM_SHAPE_SERVICE:
-    case SIM_SHAPE_SERVICE_TIME:
-        say_service(&w, sim, fault);
-        break;
-    case SIM_SHAPE_THING:
-        put_formatted(
-            &w, "somebody %s %s %s on %s", fault->kind == SIM_BRING_UP ? "brings" : "takes",
-            fault->what, fault->kind == SIM_BRING_UP ? "up" : "down", place);
-        break;
-    case SIM_SHAPE_LINK:
-    case SIM_SHAPE_LINK_VALUE:
-        say_link(&w, sim, fault);
-        break;
-    case SIM_SHAPE_SHARE:
-        say_share(&w, sim, fault);
-        break;
-    case SIM_SHAPE_CLOCK:
-        say_clock(&w, sim, fault);
-        break;
-    case SIM_SHAPE_ACTION:
-    case SIM_SHAPE_ACTION_TIME:
-        say_action(&w, sim, fault);
-        break;
-    case SIM_SHAPE_TIME:
-        put_formatted(&w, "the answer that is due next comes ");
-        put_micro(&w, micro_of(fault));
-        put_formatted(&w, " s later");
-        break;
+    text_append(&out, "%s%s", before, argument);
+    append_number(&out, "", fault, fault->kind == SIM_LOSSY ? 100 : 1);
+    text_append(&out, "%s", get_fault_description_suffix(sim, fault));
+    if (shape == SIM_SHAPE_RESOURCE || (shape == SIM_SHAPE_JOURNAL && fault->place >= SIM_NODE) ||
+        ((shape == SIM_SHAPE_SHARE || of_action) && fault->place != SIM_NOWHERE)) {
+        text_append(&out, " on %s", place);
+    } else if (shape == SIM_SHAPE_SHARE) {
+        text_append(&out, " everywhere");
+    }
+    if (of_action && fault->times > 0) {
+        text_append(&out, ", %d time%s", fault->times, fault->times == 1 ? "" : "s");
     }
 }

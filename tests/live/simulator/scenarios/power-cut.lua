@@ -1,4 +1,4 @@
--- No restart: Baton would try one only if the power fails while a login probe is under way, which is chance.
+-- restarts = 0: Baton would try a restart only if the power fails during a login probe, which depends on timing.
 return scenario "the active node loses power, and is fenced" {
     set { fence = "hook", restarts = 0 },
     at(3, crash "server01"),

@@ -1,5 +1,5 @@
--- The service can't be restarted. The alarm has the command, and nothing moves before it is typed.
-return scenario "a failover waits for a yes" {
+-- The service can't be restarted. The alarm names the command that approves the failover, and nothing moves before it.
+return scenario "a failover waits for approval" {
     running { "server01" },
     at(60, refuse_start "server01", crash_service "server01"),
     at(400, failover()),

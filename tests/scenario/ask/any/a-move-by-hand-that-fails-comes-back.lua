@@ -1,5 +1,5 @@
--- To give the service back to the server that had it is no failover.
-return scenario "a move by hand that fails comes back unasked" {
+-- Returning the service to its previous node is not a failover, and needs no approval.
+return scenario "a failed manual move is undone without approval" {
     running { "server01" },
     at(50, refuse_start "server02"),
     at(60, failover()),

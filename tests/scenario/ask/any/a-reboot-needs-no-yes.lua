@@ -1,4 +1,4 @@
-return scenario "a server that comes back needs no yes" {
+return scenario "a start on the rebooted active node needs no approval" {
     running { "server01" },
     at(60, crash "server01"),
     at(200, recover "server01"),

@@ -1,4 +1,4 @@
-return scenario "a restart in place needs no yes" {
+return scenario "a restart in place needs no approval" {
     running { "server01" },
     at(60, crash_service "server01"),
     expect.serves("server01", { from = 90, to = 200 }),

@@ -1,5 +1,5 @@
--- Nor is it one that a person confirms the dead server out.
-return scenario "a restart of batond is no yes" {
+-- Neither a restart of batond nor a confirm-stopped of the dead server approves a failover.
+return scenario "a restart of batond does not approve a failover" {
     running { "server01" },
     at(60, crash "server01"),
     at(150, confirm_stopped("server01", { reason = "it is off" })),

@@ -1,4 +1,4 @@
-return scenario "no server is fenced without a yes" {
+return scenario "no server is fenced without approval" {
     set { fence = "hook" },
     running { "server01" },
     at(60, hang "server01"),

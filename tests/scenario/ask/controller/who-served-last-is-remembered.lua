@@ -1,4 +1,4 @@
-return scenario "who served last is remembered over a restart" {
+return scenario "the last active node is remembered across a restart" {
     running { "server01" },
     at(60, crash "server01"),
     at(150, confirm_stopped("server01", { reason = "it is off" })),

@@ -1,4 +1,4 @@
-return scenario "a free lease waits for a yes" {
+return scenario "no peer takes a free lease without approval" {
     running { "server01" },
     at(60, crash "server01"),
     at(300, failover { at = "server02" }),

@@ -1,5 +1,6 @@
--- The journal of server01 still names it as the active node; the store's epoch says that another one served since.
-return scenario "an old journal is no yes" {
+-- The journal of server01 still names it as the active node, but the epoch in etcd shows that another node served
+-- since.
+return scenario "an outdated journal does not replace approval" {
     running { "server01" },
     at(60, crash "server01"),
     at(150, failover { at = "server02" }),

@@ -1,4 +1,4 @@
-return scenario "a node that was fenced comes back to today's resources" {
+return scenario "a fenced node returns and uses the current resources" {
     set { fence = "hook" },
     at(60, reload { edit = "names" }),
     at(70, crash "server01"),

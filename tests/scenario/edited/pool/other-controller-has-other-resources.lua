@@ -1,4 +1,4 @@
-return scenario "the record reaches the next controller" {
+return scenario "the next controller uses the recorded resources" {
     at(50, reload("controller2", { edit = "names" })),
     at(60, kill_daemon "controller"),
     at(100, failover { to = "server02" }),

@@ -1,5 +1,5 @@
 -- A before-move hook keeps the service where it is.
-return scenario "a hook says no" {
+return scenario "a hook vetoes a move" {
     at(30, veto(), failover { to = "server02" }),
     expect.logged "cancelled: vetoed by a before-move hook",
     expect.never "a move",

@@ -1,4 +1,4 @@
--- Every server answers, and refuses the mail, one a moment after the other. Each Baton hears that from the others.
+-- All servers refuse mail, one shortly after the other. Each peer learns this from the reports of the others.
 return scenario "all servers take no mail" {
     at(60, break_service "server01"),
     at(62, break_service "server02"),

@@ -1,4 +1,4 @@
--- No record can be written of the stop. It is made in time all the same, and not by the guardian.
+-- The stop can't be recorded in the journal. batond must still stop the service in time, before the guardian does.
 return scenario "cut off, with a full journal" {
     at(30, fill_disk "server01", cut("server01", "store")),
     expect.serves("nobody", { at = 35.5 }),

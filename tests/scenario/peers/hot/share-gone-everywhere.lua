@@ -1,4 +1,5 @@
--- The standby notices it later than the active node. Its old report of a good share is no reason to move.
+-- The standby detects the lost share later than the active node. Its stale report of a healthy share must not cause a
+-- move.
 return scenario "the share is gone everywhere" {
     running { "server01" },
     at(300, lose_share "server01"),

@@ -1,5 +1,5 @@
--- The active node moves only to a node that has passed the share's probe since its own failed. Nothing
--- changes on that node, and it must publish that observation all the same.
+-- The active node moves the service only to a node whose share probe has passed since its own failed. The standby must
+-- publish that result although its state has not changed.
 return scenario "the share is gone on the active node" {
     running { "server01" },
     at(300, lose_share "server01"),

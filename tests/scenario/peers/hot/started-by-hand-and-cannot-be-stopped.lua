@@ -1,4 +1,4 @@
--- The standby has the address, and its Baton fails to take it away. Its guardian does.
+-- The standby has the address, and its batond fails to remove it. Its guardian removes it.
 return scenario "started by hand, and it can't be stopped" {
     at(30, action_fails("address.delete", { on = "server02" }), bring_up("server02", "address")),
     expect.serves("server01", { from = 42, to = 100 }),

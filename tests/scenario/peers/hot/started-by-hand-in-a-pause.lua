@@ -1,5 +1,5 @@
--- In a pause the active node dies, and somebody starts the server by hand that had it before: that one takes the
--- free baton up.
+-- During a pause the active node crashes, and an operator starts the previous active node by hand. That node takes the
+-- free lease.
 return scenario "started by hand in a pause" {
     at(20, failover { to = "server02" }),
     at(30, pause { reason = "new disks" }),

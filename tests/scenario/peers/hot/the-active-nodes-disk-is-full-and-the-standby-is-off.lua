@@ -1,4 +1,4 @@
--- Nobody could take over, so the active node gives up nothing, and serves again as soon as there is room.
+-- No node could take over, so the active node keeps the group, and works again as soon as disk space is available.
 return scenario "the active node's disk is full, and the standby is off" {
     at(20, crash "server02"),
     at(60, fill_node_disk "server01"),

@@ -1,4 +1,4 @@
--- A start that is under way when the lease ends is broken off.
+-- A start that is in progress when the lease expires is aborted.
 return scenario "the lease ends during a start" {
     at(30, action_slow("address.add", 8), crash "server01"),
     at(step("start", { on = "server02" }), cut("server02", "store")),

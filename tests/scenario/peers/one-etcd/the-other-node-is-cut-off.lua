@@ -1,4 +1,4 @@
--- The way to etcd is the way to server01: the active node loses its lease.
+-- etcd runs on server01, so server02 loses its lease when it can't reach server01.
 return scenario "the active node is cut off from the node with etcd" {
     running { "server01" },
     at(60, failover()),

@@ -1,4 +1,4 @@
--- The active node can't tell this from being cut off. With three members, two are gone.
+-- The active node can't distinguish this from being isolated itself. Of three etcd members, two are down.
 return scenario "the third machine and the standby die" {
     at(60, lose_store(), crash "server02"),
     at(200, restore_store()),

@@ -1,6 +1,6 @@
--- The active node dies while the store is away and the others had promised: when it is back their promise
--- is over soon, and one of them serves.
-return scenario "the active node dies while the others consent" {
+-- The active node crashes in failsafe mode, while etcd is down. When etcd is back, the other peers' promises expire and
+-- one of them takes over.
+return scenario "the active node dies in failsafe mode" {
     set { failback = false },
     at(60,  lose_store()),
     at(100, crash "server01"),

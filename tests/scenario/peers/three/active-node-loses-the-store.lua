@@ -1,6 +1,6 @@
--- Only the active node's way to the store is gone. The others consent, and promise to leave the
--- baton alone although its lease is over: the service stays where it is.
-return scenario "the active node loses sight of the store, and all consent" {
+-- Only the active node loses its link to etcd. The other peers consent, and promise not to take the group although its
+-- lease has expired, so the service stays.
+return scenario "the active node can't reach etcd, and all peers consent" {
     at(60,  cut("server01", "store")),
     at(200, restore_link("server01", "store")),
     expect.serves("server01", { from = 20, to = 260 }),

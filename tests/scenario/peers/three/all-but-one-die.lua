@@ -1,4 +1,4 @@
--- Two of three die at once; the last one sees the store and serves.
+-- Two of three nodes crash at once. The last one reaches etcd and takes over.
 return scenario "all but one die, among peers" {
     set { failback = false },
     at(60,  crash "server01", crash "server02"),

@@ -1,9 +1,9 @@
--- The one that should take it hangs with a lease that lives: after its time the next one does.
-return scenario "the best server's Baton hangs as it should take the baton" {
+-- batond hangs on the best-ranked standby while its lease is valid. The next node takes over after its own delay.
+return scenario "batond hangs on the node that should take over" {
     set { failback = false },
     at(60,  crash "server01"),
-    at(61,  hang_baton "server02"),
-    at(120, recover_baton "server02"),
+    at(61,  hang_daemon "server02"),
+    at(120, recover_daemon "server02"),
     expect.serves("server03", { from = 100, to = 180 }),
     expect.never "two nodes serve",
     ends(180),

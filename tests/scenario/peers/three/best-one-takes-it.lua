@@ -1,5 +1,5 @@
--- Two could take the free baton: the one that is ranked higher does, and the other waits for it.
-return scenario "the best server takes a free baton" {
+-- Two nodes could take the free lease. The higher-ranked one takes it, and the other waits.
+return scenario "the best-ranked node takes a free lease" {
     set { failback = false },
     at(60,  crash "server01"),
     expect.serves("server02", { from = 85, to = 120 }),

@@ -1,6 +1,6 @@
--- Batons are restarted one after the other while the store is away. Who just started takes nothing
--- before a ttl has passed: it may have forgotten a promise.
-return scenario "Batons are restarted while the store is away" {
+-- The peers are restarted one after the other while etcd is down. A restarted peer takes no group for one TTL, because
+-- it may have lost the record of a promise.
+return scenario "peers are restarted while etcd is down" {
     at(60,  lose_store()),
     at(80,  kill_daemon("server02", { restart = 1, records = "lost" })),
     at(100, kill_daemon("server03", { restart = 1, records = "lost" })),

@@ -2,7 +2,7 @@
 -- next move without a named target prefers the node that has not failed to agree.
 return scenario "a failback to a node whose batond was just stopped" {
     at(30, failover { to = "server02" }),
-    at(60, hang_baton "server01"),
+    at(60, hang_daemon "server01"),
     at(60.5, failback { at = "server03" }),
     at(66.5, failover { at = "server02" }),
     expect.logged "was refused: failback to server01 cancelled: nothing was stopped, because server01 did not agree",

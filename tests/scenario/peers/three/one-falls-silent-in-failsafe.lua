@@ -1,5 +1,6 @@
--- It went on by the others' word; then one of them dies. Its promise ends, and with it the service.
-return scenario "one node dies while the others consent" {
+-- A standby crashes while the active node runs in failsafe mode. When that standby's promise expires, the service
+-- stops.
+return scenario "a standby dies in failsafe mode" {
     at(60,  lose_store()),
     at(120, crash "server02"),
     at(240, restore_store()),

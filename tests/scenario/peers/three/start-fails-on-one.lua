@@ -1,5 +1,4 @@
--- The start fails on the second server: it is undone there, the baton is given back, and the third
--- one takes it.
+-- The start fails on the second node, which undoes it and releases the group. The third node takes over.
 return scenario "the start fails on one server" {
     set { failback = false },
     at(50,  action_fails("address.add", { on = "server02" })),

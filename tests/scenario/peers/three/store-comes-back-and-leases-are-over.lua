@@ -1,6 +1,6 @@
--- The leases ran on while the store was away: the active node's is over, it takes the baton again with
--- the next epoch, and the service goes on untouched.
-return scenario "the store comes back and the active node's lease is over" {
+-- The active node's lease expired while etcd was down. The node takes the group again with the next epoch, without
+-- stopping the service.
+return scenario "etcd returns after the active node's lease has expired" {
     at(60,  lose_store()),
     at(120, restore_store_late()),
     expect.serves("server01", { from = 20, to = 180 }),

@@ -1,5 +1,5 @@
--- One node says nothing: it may be cut off and see the store. The active node stops.
-return scenario "the lease store is lost, and one node is silent" {
+-- One node is unreachable, and might still reach etcd and take over. The active node must therefore stop.
+return scenario "etcd is down, and one node is unreachable" {
     at(50,  crash "server03"),
     at(60,  lose_store()),
     at(180, restore_store()),

@@ -1,6 +1,6 @@
--- With failsafe: the store is gone, but each other node says that it does not serve and will not.
--- The active node goes on, for an hour if need be, and owns the group again when the store is back.
-return scenario "the lease store is lost, and all consent" {
+-- With failsafe, etcd is down, but all other peers promise not to start the service. The active node keeps serving for
+-- an hour, and owns the group again when etcd is back.
+return scenario "etcd is down, and all peers consent" {
     at(60,  lose_store()),
     at(3660, restore_store()),
     expect.serves("server01", { from = 20, to = 3720 }),

@@ -1,6 +1,5 @@
--- Only the active node's way to the store is gone. It stops by itself before its lease is over, and the
--- other one, which sees the store, takes over; never both.
-return scenario "the active node loses sight of the store" {
+-- Only the active node loses its link to etcd. It stops before its lease expires, and then the standby takes over.
+return scenario "the active node can't reach etcd" {
     set { failback_after = 60 },
     at(60,  cut("server01", "store")),
     at(200, restore_link("server01", "store")),

@@ -1,5 +1,5 @@
--- The active node can't reach its gateway any more, nor its clients; then its service dies and can't be started.
--- The other server is well, and the store can be reached: it takes over.
+-- The active node loses its links to the gateway and the clients; later its service crashes and can't start. The
+-- standby is healthy and reaches etcd, so it takes over.
 return scenario "the active node has lost its gateway" {
     at(60,  cut("gateway", "server01"), cut("client", "server01")),
     at(200, crash_service "server01", refuse_start "server01"),

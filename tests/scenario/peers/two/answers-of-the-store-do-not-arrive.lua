@@ -1,6 +1,6 @@
--- What the active node asks the store arrives, and no answer comes back. The store thinks that its lease
--- lives; the active node can't know, and stops. Then it lets its lease run out, so that another can serve.
-return scenario "the answers of the store do not arrive" {
+-- The active node's requests reach etcd, but the responses are lost. The node can't know that its lease was renewed, so
+-- it stops. It then lets the lease expire, so that another node can take over.
+return scenario "the responses of etcd are lost" {
     at(60,  cut("store", "server01", { one_way = true })),
     at(200, restore_link("store", "server01")),
     expect.serves("nobody", { from = 69, to = 70 }),

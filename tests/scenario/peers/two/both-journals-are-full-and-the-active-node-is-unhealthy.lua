@@ -1,4 +1,5 @@
--- Nobody could record a grant. An active node that answers its clients gives up nothing that it can't take back.
+-- No node could record a grant. The active node still serves clients, so it keeps the group, which it could not take
+-- again.
 return scenario "both journals are full, and the active node is unhealthy for a while" {
     at(20, fill_disk "server01", fill_disk "server02"),
     at(25, cut("server01", "gateway")),

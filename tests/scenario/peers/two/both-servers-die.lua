@@ -1,5 +1,4 @@
--- Both lose power; they boot at different times. Whoever is first takes the baton when the lease of
--- the last active node is over.
+-- Both servers lose power, and boot at different times. The first one takes the group when the old lease has expired.
 return scenario "both servers die, among peers" {
     set { failback = false },
     at(60,  crash "server01", crash "server02"),

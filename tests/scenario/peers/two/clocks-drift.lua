@@ -1,5 +1,5 @@
--- The two clocks run apart as far as the margin of a lease allows, and the active node loses the store:
--- it has stopped before the other one starts.
+-- The clocks drift apart as far as the lease's safety margin allows, and the active node loses etcd. It must stop
+-- before the other node starts.
 return scenario "clocks drift, and the active node loses the store" {
     set { failback = false },
     at(10,  drift_clock("server01", -500), drift_clock("server02", 500)),

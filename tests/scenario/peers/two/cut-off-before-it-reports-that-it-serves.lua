@@ -1,5 +1,5 @@
--- At the very first start server01 has its lease, finds that it serves, and loses the store before it can say so.
--- It goes on while that lease stands, which is longer than the settling time.
+-- At the very first start, server01 gets its lease, finds the service running, and loses etcd before it can report
+-- that. It keeps serving while the lease is valid, which is longer than the settle time.
 return scenario "cut off before it reports that it serves" {
     set { settle = 0.5 },
     running { "server01" },

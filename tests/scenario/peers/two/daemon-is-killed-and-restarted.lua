@@ -1,6 +1,6 @@
--- kill -9 of the active node's Baton; a new one is there within the lease. It takes up the lease that
--- the baton is bound to, and the service does not notice.
-return scenario "the active node's Baton is killed and restarted" {
+-- batond gets SIGKILL on the active node, and restarts within the lease time. It adopts the group's existing lease, and
+-- the service is not affected.
+return scenario "the active node's batond is killed and restarted" {
     at(60,  kill_daemon("server01", { restart = 2 })),
     at(120, kill_daemon("server01", { restart = 2, records = "lost" })),
     at(150, kill_daemon("server02", { restart = 20 })),

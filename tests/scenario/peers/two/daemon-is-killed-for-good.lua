@@ -1,6 +1,6 @@
--- The active node's Baton dies and nobody restarts it. Its guardian stops the service before the lease
--- is over, then the other server takes it. When it runs again, it is a standby.
-return scenario "the active node's Baton is killed for good" {
+-- batond is killed on the active node, and not restarted in time. The guardian stops the service before the lease
+-- expires, and the other node takes over. The old node later rejoins as a standby.
+return scenario "the active node's batond is killed and stays down" {
     set { failback = false },
     at(60,  kill_daemon "server01"),
     at(200, start_daemon "server01"),

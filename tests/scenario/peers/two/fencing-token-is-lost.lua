@@ -1,6 +1,5 @@
--- A node forgets its fencing token: its disk was replaced. Nothing moves for that, and the
--- next move goes as it should.
-return scenario "a node forgets its fencing token" {
+-- A node loses its fencing token, as when its disk is replaced. This causes no move, and the next move succeeds.
+return scenario "a node loses its fencing token" {
     set { failback = false },
     at(60,  lose_fencing_token "server01"),
     at(70,  lose_fencing_token "server02"),

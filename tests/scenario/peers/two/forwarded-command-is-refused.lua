@@ -1,5 +1,4 @@
--- A move that can't be carried out: the server that should take over is down. Whoever asked for it is
--- told so, and the service stays.
+-- The target of a requested move is down or unhealthy. The command is refused on either node, and the service stays.
 return scenario "a forwarded command is refused" {
     at(60,  crash "server02"),
     at(90,  failover { to = "server02", at = "server01", reason = "it is down" }),

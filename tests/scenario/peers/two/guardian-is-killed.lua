@@ -1,5 +1,4 @@
--- The guardian dies, also while its Baton hangs for a moment: it is there again when it is armed
--- next.
+-- The guardian is killed. batond starts a new one when it next arms it.
 return scenario "the active node's guardian is killed" {
     at(60,  kill_guardian "server01"),
     at(120, kill_guardian "server01", kill_guardian "server02"),

@@ -1,5 +1,5 @@
--- A server in maintenance is switched off, and the other Baton is restarted. That one still knows of the maintenance:
--- it reminds people, and it keeps the end of the next one.
+-- A server in maintenance is switched off, and the other node's batond is restarted. That batond must still send the
+-- reminder, and must apply the end time of a later maintenance.
 return scenario "maintenance of a server that is off" {
     at(30,  maintenance("server02", { at = "server02", reason = "new disks" })),
     at(40,  crash "server02"),
@@ -11,7 +11,7 @@ return scenario "maintenance of a server that is off" {
     at(260, crash "server02"),
     at(400, recover "server02"),
     expect.logged("server02 is still in maintenance after 4 h", { from = 100, to = 165 }),
-    expect.logged("server02: end of maintenance as planned", { from = 349, to = 351 }),
+    expect.logged("server02: the node's maintenance has reached its planned end time", { from = 349, to = 351 }),
     expect.standby("server02", { from = 480, to = 500 }),
     expect.never "a move",
     ends(500),

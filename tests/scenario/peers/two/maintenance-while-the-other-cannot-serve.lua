@@ -1,5 +1,5 @@
--- The active node is to go to maintenance, and the service can't be started on the other server. Maintenance begins when
--- another one serves, so not at all: the active node takes the baton back.
+-- Maintenance is requested for the active node, but the service can't start on the other one. A maintenance begins only
+-- when another node serves, so the old node takes the group back.
 return scenario "the active node is to go to maintenance, and the other can't serve" {
     at(50, refuse_start "server02"),
     at(60, maintenance("server01", { reason = "disks" })),

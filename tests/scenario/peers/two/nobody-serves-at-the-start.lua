@@ -1,4 +1,4 @@
--- All servers boot at the same time and nobody serves: the preferred one takes the baton.
+-- All servers boot at the same time, and the service runs nowhere. The preferred node takes the group.
 return scenario "nobody serves at the start, among peers" {
     running {},
     expect.serves("server01", { from = 40, to = 120 }),

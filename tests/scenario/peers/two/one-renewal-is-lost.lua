@@ -1,5 +1,5 @@
--- A renewal is lost, or late. Two fit into a lease before its active node has to stop: nobody notices.
--- Each is two calls to the store, so here it takes 1.8 of its 2 s.
+-- One lease renewal is lost or late. Two attempts fit in before the active node must stop, so nothing happens. A
+-- renewal is two requests to etcd, so on the slow link it takes 1.8 s of the 2 s allowed.
 return scenario "one renewal is lost" {
     at(59.5, cut("server01", "store")),
     at(60.5, restore_link("server01", "store")),

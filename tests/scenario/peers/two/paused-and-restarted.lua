@@ -1,5 +1,5 @@
--- The pause is in the store: a Baton that starts again knows of it.
-return scenario "paused, and all Batons restarted" {
+-- The pause is stored in etcd, so it survives a restart of the peers.
+return scenario "paused, and all peers are restarted" {
     at(60,  pause { at = "server01", reason = "an upgrade of Baton" }),
     at(70,  kill_daemon("server02", { restart = 2 })),
     at(80,  kill_daemon("server01", { restart = 2 })),

@@ -1,5 +1,5 @@
--- A pause is for all Batons, wherever it is ordered: while it lasts nobody takes over, not even
--- when the primary dies. It ends where somebody ends it.
+-- A pause applies to all peers, whichever node receives the command. No node takes over until the group is resumed,
+-- even if the primary crashes.
 return scenario "paused on all nodes" {
     at(60,  pause { at = "server02", reason = "maintenance" }),
     at(90,  crash "server01"),

@@ -1,5 +1,5 @@
--- An operator's command is given on any node; the active node's Baton carries it out.
-return scenario "planned moves, ordered on either node" {
+-- An operator's command is accepted on any node, and executed by the active node's batond.
+return scenario "planned moves are requested on either node" {
     set { failback = false },
     at(60,  failover { to = "server02", at = "server01", reason = "ordered where it serves" }),
     at(120, failover { to = "server01", at = "server02", reason = "likewise" }),

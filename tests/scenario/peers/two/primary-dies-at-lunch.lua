@@ -1,6 +1,6 @@
--- The plainest bad day: the active node loses power. Its lease runs out, the standby takes over with no
--- fence at all; when the primary is back and all is quiet it gets the service again.
-return scenario "the primary dies at lunch, among peers" {
+-- The basic failure: the active node loses power. Its lease expires, and the standby takes over without a fence. The
+-- service fails back after the primary has been healthy for the failback delay.
+return scenario "the primary loses power, among peers" {
     set { failback_after = 60 },
     at(60,  crash "server01"),
     at(300, recover "server01"),

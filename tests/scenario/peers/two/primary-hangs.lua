@@ -1,5 +1,5 @@
--- The whole machine of the active node hangs: its guardian too. Its lease runs out and the other one takes
--- over. When it wakes up its guardian, which is due at once, stops it.
+-- The active node's whole machine hangs, including its guardian. The lease expires, and the other node takes over. When
+-- the machine resumes, the overdue guardian stops the service at once.
 return scenario "the primary hangs and wakes up, among peers" {
     set { failback = false },
     at(60,  hang "server01"),

@@ -1,5 +1,5 @@
--- The service dies and a restart does not help: the active node's own Baton gives it up and passes the
--- baton in one transaction, no lease has to run out for it.
+-- The service crashes and can't be restarted. The active node's batond transfers ownership in one transaction, without
+-- waiting for a lease to expire.
 return scenario "the service dies and moves, among peers" {
     set { restarts = 0, failback = false },
     at(60,  crash_service("server01", "postfix"), refuse_start("server01", "postfix")),

@@ -1,5 +1,5 @@
--- The standby can't reach the store: it takes nothing, whatever happens. When it can, it does.
-return scenario "the standby loses sight of the store" {
+-- The standby can't reach etcd, so it takes over only when the link is restored.
+return scenario "the standby can't reach etcd" {
     at(60,  cut("server02", "store")),
     at(120, crash "server01"),
     at(200, restore_link("server02", "store")),

@@ -1,4 +1,4 @@
--- Somebody brings the address up on the standby: its Baton takes it down again.
+-- An operator adds the address on the standby, and the standby's batond removes it.
 return scenario "started by hand on the standby, among peers" {
     at(60,  bring_up("server02", "address")),
     expect.serves("server01", { from = 75, to = 120 }),

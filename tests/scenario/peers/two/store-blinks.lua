@@ -1,5 +1,5 @@
--- The store is away for shorter than a lease, again and again: the service goes on.
-return scenario "the lease store blinks" {
+-- etcd is repeatedly down for less than the lease time. The service keeps running.
+return scenario "etcd is briefly down" {
     at(60,  lose_store()),
     at(62,  restore_store()),
     at(70,  lose_store()),

@@ -1,6 +1,6 @@
--- The store was away for a minute and its leases ran on meanwhile: all of them are over at once
--- when it is back. Whoever takes the baton then finds that nobody serves.
-return scenario "the store comes back and the leases are over" {
+-- etcd was down for a minute, and all leases have expired when it returns. The node that then takes the group finds the
+-- service stopped everywhere.
+return scenario "etcd returns after all leases have expired" {
     at(60,  lose_store()),
     at(120, restore_store_late()),
     expect.serves("nobody", { from = 69, to = 119 }),

@@ -1,6 +1,6 @@
--- The store forgets a grant before it has said a word of it. Who was granted the baton must not go
--- on with it: the first one that boots takes the same epoch once more.
-return scenario "the store forgets a failover at once" {
+-- etcd is rolled back right after a grant, before any watch has reported it. The new owner must not keep serving,
+-- because the next node to boot would get the same epoch.
+return scenario "etcd is rolled back right after a failover" {
     at(60,     crash "server01"),
     at(68.016, roll_back_store()),
     at(120,    recover "server01"),

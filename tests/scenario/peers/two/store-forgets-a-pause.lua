@@ -1,6 +1,6 @@
--- The old copy of the store knows of no pause. Nobody has resumed the group: it does not take the
--- copy's word for it, and holds on. A watch hears nothing of older revisions: the next read finds it.
-return scenario "the store forgets a pause" {
+-- etcd is rolled back to a state without the pause. No operator has resumed the group, so it is blocked. A watch does
+-- not report older revisions; the next read detects the rollback.
+return scenario "etcd is rolled back to before a pause" {
     at(60,  pause { at = "server01", reason = "the cellar is under water" }),
     at(90,  roll_back_store()),
     at(150, resume { at = "server01", reason = "the store is the right one" }),

@@ -1,5 +1,5 @@
--- Without failsafe an active node whose lease can't be renewed stops by itself, before it is over. While
--- the store is down nobody can take the baton; when it is back one of them serves again.
+-- Without failsafe, an active node that can't renew its lease stops before the lease expires. No node can take the
+-- group while etcd is down; one serves again when etcd is back.
 return scenario "the lease store is lost" {
     at(60,  lose_store()),
     at(180, restore_store()),

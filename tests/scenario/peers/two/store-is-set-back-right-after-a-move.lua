@@ -1,5 +1,5 @@
--- The store forgets a move just as it is made. Who made it has heard nothing of the store since,
--- and still knows better.
+-- etcd is rolled back right after a move. The peer that made the move has read nothing from etcd since, and must still
+-- detect the older epoch.
 return scenario "the store is set back right after a move" {
     set { failback = false },
     at(60, failover { to = "server02", at = "server01", reason = "a move that the store forgets" }),

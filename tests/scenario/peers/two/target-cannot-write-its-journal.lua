@@ -1,10 +1,10 @@
--- The target finds out that its journal's disk is full when it is asked, and not when it is to start. The node
--- on which the command was given learns why the move was cancelled.
+-- The target detects its full journal disk when it is asked to agree, before anything is stopped. The node that
+-- received the command reports why the move was cancelled.
 return scenario "the target can't write its journal" {
     at(60, fill_disk "server02"),
     at(61, failover { at = "server02" }),
     expect.logged {
-        "cancelled: nothing was stopped, because server02 refused to take over: it is on hold",
+        "cancelled: nothing was stopped, because server02 refused to take over: its batond is blocked",
         "was refused: move to server02 cancelled: nothing was stopped",
     },
     expect.outage { at_most = 0 },

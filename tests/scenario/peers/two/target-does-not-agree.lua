@@ -3,9 +3,9 @@
 return scenario "the target of a planned move does not agree" {
     at(60,  kill_daemon("server02", { restart = 20 })),
     at(61,  failover { at = "server01" }),
-    at(120, hang_baton "server02"),
+    at(120, hang_daemon "server02"),
     at(121, maintenance("server01", { at = "server01", reason = "disks" })),
-    at(140, recover_baton "server02"),
+    at(140, recover_daemon "server02"),
     at(180, cut("server02", "store")),
     at(181, failover { at = "server01", to = "server02", force = true, reason = "now" }),
     at(200, restore_link("server02", "store")),

@@ -1,5 +1,4 @@
--- The active node can't stop its service, and there is no watchdog that would end it. So it keeps the baton, until a
--- person switches it off.
+-- The active node can't stop its service, and has no watchdog. It keeps its lease until an operator switches it off.
 return scenario "the active node's own disk hangs, and it has no watchdog" {
     set { failback = false, deadline = 10 },
     at(60, hang_disk "server01"),

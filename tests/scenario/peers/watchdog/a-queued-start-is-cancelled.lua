@@ -3,7 +3,7 @@ return scenario "the guardian cancels a queued start" {
     set { failback = false },
     at(50, queue_start("server02", 40)),
     at(60, failover()),
-    at(65, hang_baton "server02"),
+    at(65, hang_daemon "server02"),
     expect.logged "the guardian of server02",
     expect.serves("server01", { from = 90, to = 160 }),
     expect.not_logged "the watchdog switches",

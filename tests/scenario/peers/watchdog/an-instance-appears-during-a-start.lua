@@ -4,7 +4,7 @@ return scenario "an unexpected instance interrupts the start on a peer" {
     at(50, slow_start("server02", 30, "dovecot")),
     at(60, failover()),
     at(70, run_outside_unit("server01", "postfix")),
-    expect.logged("server01 may run the service", { from = 70, by = 75 }),
+    expect.logged("server01 might be running the service", { from = 70, by = 75 }),
     expect.not_logged("start postfix", { from = 60, to = 120 }),
     at(120, crash "server01"),
     expect.serves("server02", { from = 170 }),

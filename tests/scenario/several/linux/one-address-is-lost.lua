@@ -1,4 +1,4 @@
--- The active node still serves at the others. The lost one is put back, and nothing is restarted.
+-- The active node still serves at the other addresses. The lost one is added again, and nothing is restarted.
 return scenario "one address is lost" {
     at(60,  bring_down("server01", "address:fd00::100")),
     at(120, bring_down("server01", "address:10.9.0.100")),

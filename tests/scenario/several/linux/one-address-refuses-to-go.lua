@@ -1,6 +1,6 @@
--- A stop that leaves one address is no stop. The move is called off, and the active node gets the others back.
+-- A stop that leaves one address has failed. The move is cancelled, and the active node adds the other addresses again.
 -- The service was stopped before the addresses, so it is started again.
-return scenario "one address refuses to go" {
+return scenario "one address can't be removed" {
     set { failback = false },
     at(50, action_fails("address:10.9.0.101.delete", { on = "server01" })),
     at(60, failover { to = "server02", reason = "kernel update" }),

@@ -1,4 +1,4 @@
--- The removal of the last address reports success and does nothing. The look after the stop sees that.
+-- The removal of the last address reports success and has no effect. The status check after the stop detects this.
 return scenario "one address stays, and its removal reports success" {
     set { failback = false },
     at(50, action_lies("address:fd00::100.delete", { on = "server01" })),

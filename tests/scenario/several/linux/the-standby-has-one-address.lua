@@ -1,4 +1,4 @@
--- One address is enough to count as serving: it is taken away, and the neighbours are told where it belongs.
+-- One address on the standby counts as an unexpected instance. It is removed, and the active node announces it again.
 return scenario "somebody adds one address on the standby" {
     at(60, bring_up("server02", "address:fd00::100")),
     expect.logged("address:fd00::100 on server02 is down", { by = 75 }),

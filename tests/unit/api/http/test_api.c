@@ -1,5 +1,5 @@
-/* The API over simulated groups and their clock: how much, how often, how long, and its files.
- * What it answers is asked by tests/live/api/api.sh. */
+/* Tests the HTTPS API with simulated groups and a virtual clock: rate and connection limits,
+ * timeouts, tokens and certificates. tests/live/api/api.sh tests the content of the responses. */
 #include "api/http/internal.h"
 #include "api/tokens.h"
 #include "engine/world_proxy.h"
@@ -38,7 +38,7 @@ static void set_up(void)
     snprintf(folder, sizeof folder, "%s/baton-api-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/control.sock", folder);
-    /* A port of the run's own, which no outgoing connection is given. */
+    /* A port derived from the pid, below the ephemeral port range. */
     config = (struct config_api){.enabled = true,
                                  .address = (char *)(uintptr_t)"127.0.0.1",
                                  .port = 12000 + getpid() % 20000};
@@ -67,40 +67,40 @@ static void tear_down(void)
 
 /* ---- A client ----------------------------------------------------------------------------- */
 
-static struct bufferevent *asked; /* the last one */
-static bool ended;                /* it has */
+static struct bufferevent *last_stream; /* the most recently used connection */
+static bool ended;                      /* last_stream has been closed */
 
-static void on_event(struct bufferevent *stream, short what, void *arg)
+static void on_stream_event(struct bufferevent *stream, short what, void *arg)
 {
     (void)arg;
-    ended = ended || (stream == asked && (what & (BEV_EVENT_EOF | BEV_EVENT_ERROR)) != 0);
+    ended = ended || (stream == last_stream && (what & (BEV_EVENT_EOF | BEV_EVENT_ERROR)) != 0);
 }
 
-static struct bufferevent *dial(void)
+static struct bufferevent *connect_tls(void)
 {
     struct bufferevent *stream = bufferevent_openssl_socket_new(
         base, -1, SSL_new(tls), BUFFEREVENT_SSL_CONNECTING, BEV_OPT_CLOSE_ON_FREE);
 
-    asked = stream;
+    last_stream = stream;
     ended = false;
-    bufferevent_setcb(stream, NULL, NULL, on_event, NULL);
+    bufferevent_setcb(stream, NULL, NULL, on_stream_event, NULL);
     bufferevent_enable(stream, EV_READ | EV_WRITE);
     ck_assert_int_eq(
         bufferevent_socket_connect_hostname(stream, NULL, AF_INET, "127.0.0.1", config.port), 0);
     return stream;
 }
 
-/* One request on a connection that stays; returns the status, and leaves the answer in `text`. */
+/* The last response, stored by send_request(). Connections are kept alive. */
 static char text[8192];
 
-static int ask_as(
+static int send_request(
     const char *method, struct bufferevent *stream, const char *what, const char *token)
 {
     struct evbuffer *input = bufferevent_get_input(stream);
     size_t wanted = 0, len;
     int status = 0;
 
-    asked = stream;
+    last_stream = stream;
     evbuffer_add_printf(
         bufferevent_get_output(stream), "%s %s HTTP/1.1\r\nHost: x\r\n%s%s%s\r\n", method, what,
         token[0] != '\0' ? "Authorization: Bearer " : "", token, token[0] != '\0' ? "\r\n" : "");
@@ -125,9 +125,9 @@ static int ask_as(
     return 0;
 }
 
-static int ask(struct bufferevent *stream, const char *what, const char *token)
+static int send_get(struct bufferevent *stream, const char *what, const char *token)
 {
-    return ask_as("GET", stream, what, token);
+    return send_request("GET", stream, what, token);
 }
 
 static const char *make_token(const char *name)
@@ -136,107 +136,108 @@ static const char *make_token(const char *name)
     struct baton_error error;
 
     ck_assert_int_eq(
-        tokens_add(batond->control->tokens, name, false, 1, 0, token, &error), BATON_OK);
+        tokens_generate_and_save(batond->control->tokens, name, false, 1, 0, token, &error),
+        BATON_OK);
     return token;
 }
 
-/* ---- How much ----------------------------------------------------------------------------- */
+/* ---- Limits and timeouts ---- */
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(one_address_may_ask_only_so_often)
+TEST(requests_are_rate_limited_per_address)
 {
-    struct bufferevent *stream = dial();
+    struct bufferevent *stream = connect_tls();
     int i;
 
     for (i = 0; i < API_BURST; i++) {
-        ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
+        ck_assert_int_eq(send_get(stream, "/healthz", ""), 200);
     }
-    ck_assert_int_eq(ask(stream, "/healthz", ""), 429);
+    ck_assert_int_eq(send_get(stream, "/healthz", ""), 429);
     ck_assert_ptr_nonnull(strstr(text, "Retry-After: 1"));
-    sim_daemon_pass(batond, 1000);
+    sim_daemon_advance(batond, 1000);
     for (i = 0; i < API_RATE; i++) {
-        ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
+        ck_assert_int_eq(send_get(stream, "/healthz", ""), 200);
     }
-    ck_assert_int_eq(ask(stream, "/healthz", ""), 429);
+    ck_assert_int_eq(send_get(stream, "/healthz", ""), 429);
     bufferevent_free(stream);
 }
 
-TEST(who_guesses_tokens_waits_longer_and_longer)
+TEST(failed_logins_are_throttled)
 {
-    struct bufferevent *stream = dial();
+    struct bufferevent *stream = connect_tls();
     int i;
 
     for (i = 0; i < API_FAILED_BURST; i++) {
-        ck_assert_int_eq(ask(stream, "/v1/whoami", "baton_0"), 401);
+        ck_assert_int_eq(send_get(stream, "/v1/whoami", "baton_0"), 401);
     }
-    ck_assert_int_eq(ask(stream, "/v1/whoami", "baton_0"), 429);
+    ck_assert_int_eq(send_get(stream, "/v1/whoami", "baton_0"), 429);
     ck_assert_ptr_nonnull(strstr(text, "Retry-After: 1"));
-    sim_daemon_pass(batond, 2000);
-    ck_assert_int_eq(ask(stream, "/v1/whoami", "baton_0"), 401);
+    sim_daemon_advance(batond, 2000);
+    ck_assert_int_eq(send_get(stream, "/v1/whoami", "baton_0"), 401);
     bufferevent_free(stream);
 }
 
-TEST(strangers_take_nothing_from_who_is_known)
+TEST(anonymous_requests_do_not_throttle_a_valid_token)
 {
-    struct bufferevent *stream = dial();
+    struct bufferevent *stream = connect_tls();
     char token[TOKEN_TEXT_SIZE];
     int i;
 
     snprintf(token, sizeof token, "%s", make_token("otto"));
     for (i = 0; i < API_BURST; i++) {
         ck_assert_int_eq(
-            ask(stream, "/v1/whoami", i % 2 == 0 ? "baton_0" : ""),
+            send_get(stream, "/v1/whoami", i % 2 == 0 ? "baton_0" : ""),
             i < 2 * API_FAILED_BURST || i % 2 == 1 ? 401 : 429);
     }
-    ck_assert_int_eq(ask(stream, "/healthz", ""), 429);
-    ck_assert_int_eq(ask(stream, "/v1/whoami", token), 200);
+    ck_assert_int_eq(send_get(stream, "/healthz", ""), 429);
+    ck_assert_int_eq(send_get(stream, "/v1/whoami", token), 200);
     bufferevent_free(stream);
 }
 
-/* Also of those who are known: somebody who has asked once may not keep the others out. */
-TEST(in_a_crowd_who_says_nothing_goes_first)
+/* Applies to authenticated clients too: an idle connection must not lock out new clients. */
+TEST(idle_connection_is_evicted_at_the_connection_limit)
 {
-    struct bufferevent *idle[API_VISITS_MAX], *late;
+    struct bufferevent *idle[API_CONNECTIONS_MAX], *late;
     const char *token = make_token("otto");
     int i;
 
-    for (i = 0; i < API_VISITS_MAX; i++) {
-        idle[i] = dial();
-        ck_assert_int_eq(ask(idle[i], "/v1/whoami", token), 200);
-        sim_daemon_pass(batond, 10);
+    for (i = 0; i < API_CONNECTIONS_MAX; i++) {
+        idle[i] = connect_tls();
+        ck_assert_int_eq(send_get(idle[i], "/v1/whoami", token), 200);
+        sim_daemon_advance(batond, 10);
     }
-    sim_daemon_pass(batond, API_CROWDED_MS + 1);
-    late = dial();
-    ck_assert_int_eq(ask(late, "/v1/whoami", token), 200);
+    sim_daemon_advance(batond, API_CROWDED_MS + 1);
+    late = connect_tls();
+    ck_assert_int_eq(send_get(late, "/v1/whoami", token), 200);
     bufferevent_free(late);
-    for (i = 0; i < API_VISITS_MAX; i++) {
+    for (i = 0; i < API_CONNECTIONS_MAX; i++) {
         bufferevent_free(idle[i]);
     }
 }
 
-TEST(so_many_may_listen_and_no_more)
+TEST(event_streams_are_limited)
 {
     struct bufferevent *streams[API_STREAMS_MAX], *late;
     const char *token = make_token("otto");
     int i;
 
     for (i = 0; i < API_STREAMS_MAX; i++) {
-        streams[i] = dial();
-        ck_assert_int_eq(ask(streams[i], "/v1/events", token), 200);
-        sim_daemon_pass(batond, 100);
+        streams[i] = connect_tls();
+        ck_assert_int_eq(send_get(streams[i], "/v1/events", token), 200);
+        sim_daemon_advance(batond, 100);
     }
-    late = dial();
-    ck_assert_int_eq(ask(late, "/v1/events", token), 429);
-    ck_assert_int_eq(ask(late, "/v1/whoami", token), 200);
+    late = connect_tls();
+    ck_assert_int_eq(send_get(late, "/v1/events", token), 429);
+    ck_assert_int_eq(send_get(late, "/v1/whoami", token), 200);
     bufferevent_free(late);
     for (i = 0; i < API_STREAMS_MAX; i++) {
         bufferevent_free(streams[i]);
     }
 }
 
-/* Reads on until that was said. */
-static void hear(struct bufferevent *stream, const char *words)
+/* Runs the event loop until the stream has received `words`; fails if the stream ends first. */
+static void wait_for_text(struct bufferevent *stream, const char *words)
 {
     size_t len = 0;
 
@@ -245,79 +246,79 @@ static void hear(struct bufferevent *stream, const char *words)
         len = (size_t)evbuffer_copyout(bufferevent_get_input(stream), text, sizeof text - 1);
         text[len] = '\0';
     } while (strstr(text, words) == NULL && !ended && len < sizeof text - 1);
-    ck_assert_msg(strstr(text, words) != NULL, "not said: %s\n%s", words, text);
+    ck_assert_msg(strstr(text, words) != NULL, "not received: %s\n%s", words, text);
 }
 
-TEST(who_wants_hears_of_each_observation)
+TEST(event_stream_includes_observations_on_request)
 {
     const char *token = make_token("otto");
-    struct bufferevent *all = dial(), *one = dial();
+    struct bufferevent *all = connect_tls(), *one = connect_tls();
 
-    ck_assert_int_eq(ask(all, "/v1/events?observations=true", token), 200);
-    ck_assert_int_eq(ask(one, "/v1/events?observations=true&group=mail", token), 200);
-    control_news(
+    ck_assert_int_eq(send_get(all, "/v1/events?observations=true", token), 200);
+    ck_assert_int_eq(send_get(one, "/v1/events?observations=true&group=mail", token), 200);
+    control_dispatch_group_event(
         batond->control, batond->controller,
-        &(struct group_record){.kind = GROUP_REC_WRITTEN}); /* is none */
-    sim_daemon_tell(batond, "smtp ok");
-    hear(all, "event: observation");
-    hear(one, "event: observation");
+        &(struct group_record){.kind = GROUP_REC_WRITTEN}); /* not an observation */
+    sim_daemon_emit_probe(batond, "smtp ok");
+    wait_for_text(all, "event: observation");
+    wait_for_text(one, "event: observation");
     ck_assert_ptr_nonnull(strstr(text, "\"latency_us\":"));
     ck_assert_ptr_null(strstr(strstr(text, "event: observation") + 1, "event: observation"));
     bufferevent_free(all);
     bufferevent_free(one);
 }
 
-TEST(a_group_that_another_controller_watches_is_told_no_more)
+TEST(group_stream_ends_when_another_controller_takes_the_group)
 {
     const char *token = make_token("otto");
-    struct bufferevent *all = dial(), *one = dial();
+    struct bufferevent *all = connect_tls(), *one = connect_tls();
 
-    ck_assert_int_eq(ask(all, "/v1/events?observations=true", token), 200);
-    ck_assert_int_eq(ask(one, "/v1/events?observations=true&group=mail", token), 200);
-    sim_daemon_tell(batond, "smtp ok");
-    hear(one, "event: observation");
-    sim_daemon_lose_mail(batond);
-    hear(one, "\r\n0\r\n\r\n"); /* the end */
+    ck_assert_int_eq(send_get(all, "/v1/events?observations=true", token), 200);
+    ck_assert_int_eq(send_get(one, "/v1/events?observations=true&group=mail", token), 200);
+    sim_daemon_emit_probe(batond, "smtp ok");
+    wait_for_text(one, "event: observation");
+    sim_daemon_remove_mail(batond);
+    wait_for_text(one, "\r\n0\r\n\r\n"); /* the final chunk */
     bufferevent_free(one);
-    one = dial();
-    ck_assert_int_eq(ask(one, "/v1/groups/mail", token), 404);
-    sim_daemon_take_mail(batond);
-    hear(all, "{\"group\":\"mail\"");
-    ck_assert_int_eq(ask(one, "/v1/groups/mail", token), 200);
-    sim_daemon_tell(batond, "smtp ok again");
-    hear(all, "smtp ok again");
+    one = connect_tls();
+    ck_assert_int_eq(send_get(one, "/v1/groups/mail", token), 404);
+    sim_daemon_add_mail(batond);
+    wait_for_text(all, "{\"group\":\"mail\"");
+    ck_assert_int_eq(send_get(one, "/v1/groups/mail", token), 200);
+    sim_daemon_emit_probe(batond, "smtp ok again");
+    wait_for_text(all, "smtp ok again");
     bufferevent_free(all);
     bufferevent_free(one);
 }
 
-TEST(a_stream_ends_with_its_token)
+TEST(stream_ends_when_its_token_is_removed)
 {
-    struct bufferevent *stream = dial();
+    struct bufferevent *stream = connect_tls();
     const char *token = make_token("otto");
     struct baton_error error;
 
-    ck_assert_int_eq(ask(stream, "/v1/events?observations=true", token), 200);
-    sim_daemon_tell(batond, "said before");
-    hear(stream, "said before");
+    ck_assert_int_eq(send_get(stream, "/v1/events?observations=true", token), 200);
+    sim_daemon_emit_probe(batond, "said before");
+    wait_for_text(stream, "said before");
     ck_assert_int_eq(tokens_remove(batond->control->tokens, "otto", &error), BATON_OK);
-    sim_daemon_tell(batond, "said behind its back");
-    hear(stream, "\r\n0\r\n\r\n"); /* the end */
+    sim_daemon_emit_probe(batond, "said behind its back");
+    wait_for_text(stream, "\r\n0\r\n\r\n"); /* the final chunk */
     ck_assert_ptr_null(strstr(text, "said behind its back"));
     bufferevent_free(stream);
 }
 
-TEST(the_head_of_a_stream_is_no_stream)
+TEST(head_request_does_not_open_an_event_stream)
 {
-    struct bufferevent *stream = dial();
+    struct bufferevent *stream = connect_tls();
     const char *token = make_token("otto");
 
-    ck_assert_int_eq(ask_as("HEAD", stream, "/v1/events", token), 200);
+    ck_assert_int_eq(send_request("HEAD", stream, "/v1/events", token), 200);
     ck_assert_ptr_nonnull(strstr(text, "Content-Type: text/event-stream"));
-    ck_assert_int_eq(ask(stream, "/v1/whoami", token), 200);
+    ck_assert_int_eq(send_get(stream, "/v1/whoami", token), 200);
     bufferevent_free(stream);
 }
 
-/* The next chunk of an answer (RFC 9112, 7.1), or NULL at its end. */
+/* Returns the next chunk of a response (RFC 9112, 7.1), or NULL after the last chunk. */
 static char *next_chunk(struct evbuffer *input)
 {
     struct evbuffer_ptr end;
@@ -345,15 +346,15 @@ static char *next_chunk(struct evbuffer *input)
     return chunk;
 }
 
-/* Those of a thousand groups would hold batond up for long. */
-TEST(metrics_come_piece_by_piece)
+/* Formatting the metrics of a thousand groups at once would block batond for too long. */
+TEST(metrics_are_sent_in_chunks)
 {
-    struct bufferevent *stream = dial();
+    struct bufferevent *stream = connect_tls();
     const char *token = make_token("otto");
     char *chunk, *last = NULL;
     int count = 0;
 
-    ck_assert_int_eq(ask(stream, "/metrics", token), 200);
+    ck_assert_int_eq(send_get(stream, "/metrics", token), 200);
     while ((chunk = next_chunk(bufferevent_get_input(stream))) != NULL) {
         count++;
         ck_assert_int_eq(strstr(chunk, "# HELP baton_build_info") == chunk, count == 1);
@@ -363,24 +364,24 @@ TEST(metrics_come_piece_by_piece)
     ck_assert_int_gt(count, 1);
     ck_assert_ptr_nonnull(strstr(last, "\nprocess_max_fds "));
     free(last);
-    ck_assert_int_eq(ask_as("HEAD", stream, "/metrics", token), 200);
-    ck_assert_int_eq(ask(stream, "/v1/whoami", token), 200);
+    ck_assert_int_eq(send_request("HEAD", stream, "/metrics", token), 200);
+    ck_assert_int_eq(send_get(stream, "/v1/whoami", token), 200);
     bufferevent_free(stream);
 }
 
-TEST(who_says_nothing_is_sent_home)
+TEST(idle_connection_is_closed)
 {
-    struct bufferevent *stream = dial();
+    struct bufferevent *stream = connect_tls();
 
-    ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
-    sim_daemon_pass(batond, API_IDLE_MS + 1);
+    ck_assert_int_eq(send_get(stream, "/healthz", ""), 200);
+    sim_daemon_advance(batond, API_IDLE_MS + 1);
     while (!ended) {
         event_base_loop(base, EVLOOP_ONCE);
     }
     bufferevent_free(stream);
 }
 
-/* The clocks of libevent and of the API skip this time, while the groups stand still. */
+/* Offset added to the clocks of libevent and the API. The groups' clock is unaffected. */
 static time_t skipped_s;
 
 /* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): libc's are reserved */
@@ -406,44 +407,45 @@ static void skip_idle_time(void)
     event_base_loop(base, EVLOOP_NONBLOCK);
 }
 
-static struct bufferevent *dial_socket(void)
+static struct bufferevent *connect_socket(void)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
     snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
-    asked = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
+    last_stream = bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
     ended = false;
-    bufferevent_setcb(asked, NULL, NULL, on_event, NULL);
-    bufferevent_enable(asked, EV_READ | EV_WRITE);
+    bufferevent_setcb(last_stream, NULL, NULL, on_stream_event, NULL);
+    bufferevent_enable(last_stream, EV_READ | EV_WRITE);
     ck_assert_int_eq(
-        bufferevent_socket_connect(asked, (struct sockaddr *)&address, sizeof address), 0);
-    return asked;
+        bufferevent_socket_connect(last_stream, (struct sockaddr *)&address, sizeof address), 0);
+    return last_stream;
 }
 
 static const struct {
-    struct bufferevent *(*dial)(void);
+    struct bufferevent *(*connect)(void);
     const char *accept;
 } waiters[] = {
-    {dial, "application/json"},
-    {dial, "application/x-ndjson"},
-    {dial_socket, "application/json"},
-    {dial_socket, "application/x-ndjson"},
+    {connect_tls, "application/json"},
+    {connect_tls, "application/x-ndjson"},
+    {connect_socket, "application/json"},
+    {connect_socket, "application/x-ndjson"},
 };
 
 TEST_EACH(a_client_that_waits_for_a_slow_move_is_not_idle, COUNT(waiters))
 {
     static const char body[] = "{\"wait\":true,\"reason\":\"test\"}";
-    struct bufferevent *stream = waiters[_i].dial();
+    struct bufferevent *stream = waiters[_i].connect();
     struct evbuffer *input = bufferevent_get_input(stream);
     char token[TOKEN_TEXT_SIZE];
     struct baton_error error;
 
     ck_assert_int_eq(
-        tokens_add(batond->control->tokens, "otto", true, 1, 0, token, &error), BATON_OK);
+        tokens_generate_and_save(batond->control->tokens, "otto", true, 1, 0, token, &error),
+        BATON_OK);
     world_proxy_init(&api_world, batond->control->setup.world);
     api_world.ops.now_ms = api_now_ms;
     batond->control->setup.world = &api_world.world;
-    batond->holds = true;
+    batond->paused = true;
     evbuffer_add_printf(
         bufferevent_get_output(stream),
         "POST /v1/groups/mail/failover HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n"
@@ -455,12 +457,12 @@ TEST_EACH(a_client_that_waits_for_a_slow_move_is_not_idle, COUNT(waiters))
     event_base_loop(base, EVLOOP_NONBLOCK);
     skip_idle_time();
     sim_daemon_release(batond);
-    while (!ended && evbuffer_search(input, "\"active_node\":\"server02\"", 19, NULL).pos < 0) {
+    while (!ended && evbuffer_search(input, "\"active_node\":\"server02\"", 24, NULL).pos < 0) {
         event_base_loop(base, EVLOOP_ONCE);
     }
     ck_assert_msg(!ended, "the connection was closed before the move had ended");
 
-    skip_idle_time(); /* now it is idle */
+    skip_idle_time(); /* after the move the client is idle */
     while (!ended) {
         event_base_loop(base, EVLOOP_ONCE);
     }
@@ -469,14 +471,14 @@ TEST_EACH(a_client_that_waits_for_a_slow_move_is_not_idle, COUNT(waiters))
 
 TEST_EACH(a_reload_warns_if_the_api_cannot_use_its_settings, 2)
 {
-    struct bufferevent *stream = dial_socket();
+    struct bufferevent *stream = connect_socket();
 
     if (_i == 0) {
-        config.certificate = config.key = path; /* a socket */
+        config.certificate = config.key = path; /* a socket, not a PEM file */
     } else {
-        config.address = (char *)(uintptr_t)"192.0.2.1"; /* not of this machine */
+        config.address = (char *)(uintptr_t)"192.0.2.1"; /* not a local address */
     }
-    control_configure(batond->control, &config);
+    control_reload_tokens_and_api(batond->control, &config);
     evbuffer_add_printf(
         bufferevent_get_output(stream),
         "POST /v1/reload HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n"
@@ -489,53 +491,56 @@ TEST_EACH(a_reload_warns_if_the_api_cannot_use_its_settings, 2)
     bufferevent_free(stream);
 }
 
-TEST(an_answer_to_head_has_no_body_that_the_next_one_begins_with)
+TEST(response_to_head_has_no_body)
 {
-    struct bufferevent *stream = dial();
+    struct bufferevent *stream = connect_tls();
 
-    ck_assert_int_eq(ask_as("HEAD", stream, "/healthz", ""), 200);
-    ck_assert_int_eq(ask_as("HEAD", stream, "/v1/whoami", ""), 401);
-    ck_assert_int_eq(ask(stream, "/healthz", ""), 200);
+    ck_assert_int_eq(send_request("HEAD", stream, "/healthz", ""), 200);
+    ck_assert_int_eq(send_request("HEAD", stream, "/v1/whoami", ""), 401);
+    ck_assert_int_eq(send_get(stream, "/healthz", ""), 200);
     ck_assert_ptr_nonnull(strstr(text, "{\"ok\":true}"));
     bufferevent_free(stream);
 }
 
-/* PRTG fills in what its sensor says, in whatever encoding that is. */
-TEST(an_alarm_that_is_no_utf8_is_read_to_its_end)
+/* PRTG inserts the sensor's message in whatever encoding the sensor uses. */
+TEST(alarm_with_invalid_utf8_is_parsed_completely)
 {
-    struct bufferevent *stream = dial();
-    char token[TOKEN_TEXT_SIZE], said[1500], request[2000];
+    struct bufferevent *stream = connect_tls();
+    char token[TOKEN_TEXT_SIZE], message[1500], request[2000];
     struct baton_error error;
 
     ck_assert_int_eq(
-        tokens_add(batond->control->tokens, "prtg", true, 1, 0, token, &error), BATON_OK);
-    memset(said, 0xe4, sizeof said - 1);
-    said[sizeof said - 1] = '\0';
+        tokens_generate_and_save(batond->control->tokens, "prtg", true, 1, 0, token, &error),
+        BATON_OK);
+    memset(message, 0xe4, sizeof message - 1);
+    message[sizeof message - 1] = '\0';
     snprintf(
         request, sizeof request, "%s\r\nContent-Length: %zu\r\n\r\nmessage=%s&status=Down", token,
-        strlen("message=&status=Down") + strlen(said), said);
-    ck_assert_msg(ask_as("POST", stream, "/v1/groups/mail/alerts", request) == 200, "%s", text);
+        strlen("message=&status=Down") + strlen(message), message);
+    ck_assert_msg(
+        send_request("POST", stream, "/v1/groups/mail/alerts", request) == 200, "%s", text);
     ck_assert_ptr_nonnull(strstr(text, "\"status\":\"down\""));
     bufferevent_free(stream);
 }
 
-/* ---- Its files ---------------------------------------------------------------------------- */
+/* ---- Token, key and certificate files ---- */
 
-TEST(a_token_ends_when_it_was_said_to)
+TEST(token_is_rejected_after_its_expiry_time)
 {
     struct tokens *tokens = batond->control->tokens;
     char token[TOKEN_TEXT_SIZE];
     struct baton_error error;
     bool expired;
 
-    ck_assert_int_eq(tokens_add(tokens, "guest", true, 1000, 5000, token, &error), BATON_OK);
-    ck_assert_ptr_nonnull(tokens_find(tokens, token, 4999, &expired));
-    ck_assert_ptr_null(tokens_find(tokens, token, 5000, &expired));
+    ck_assert_int_eq(
+        tokens_generate_and_save(tokens, "guest", true, 1000, 5000, token, &error), BATON_OK);
+    ck_assert_ptr_nonnull(tokens_find_unexpired_by_secret(tokens, token, 4999, &expired));
+    ck_assert_ptr_null(tokens_find_unexpired_by_secret(tokens, token, 5000, &expired));
     ck_assert(expired);
 }
 
-/* OpenSSL would ask at the terminal, and the daemon would stand still until somebody answers. */
-TEST(a_key_with_a_passphrase_is_refused_and_nobody_is_asked_for_it)
+/* By default OpenSSL prompts on the terminal, which would block the daemon. */
+TEST(encrypted_key_is_refused_without_a_passphrase_prompt)
 {
     char certificate[128], plain[128], locked[128], why[256];
     const struct tls_files files = {certificate, locked, NULL};
@@ -556,12 +561,12 @@ TEST(a_key_with_a_passphrase_is_refused_and_nobody_is_asked_for_it)
     EVP_PKEY_free(key);
     fclose(from);
     fclose(to);
-    ck_assert_ptr_null(tls_server(&files, why, sizeof why));
+    ck_assert_ptr_null(tls_create_server_context(&files, why, sizeof why));
     ck_assert_msg(strstr(why, "locked.key has a passphrase") != NULL, "%s", why);
     unlink(locked);
 }
 
-TEST(tokens_are_there_after_a_restart_unless_others_may_write_them)
+TEST(tokens_survive_a_restart_unless_the_file_is_world_writable)
 {
     struct tokens *tokens;
     struct baton_error error;
@@ -570,18 +575,18 @@ TEST(tokens_are_there_after_a_restart_unless_others_may_write_them)
 
     snprintf(token, sizeof token, "%s", make_token("otto"));
     ck_assert_int_eq(tokens_open(folder, &tokens, &error), BATON_OK);
-    ck_assert_str_eq(tokens_find(tokens, token, 1, &expired)->name, "otto");
+    ck_assert_str_eq(tokens_find_unexpired_by_secret(tokens, token, 1, &expired)->name, "otto");
     tokens_free(tokens);
 
     snprintf(file, sizeof file, "%s/" TOKENS_FILE, folder);
     ck_assert_int_eq(chmod(file, 0666), 0);
     ck_assert_int_eq(tokens_open(folder, &tokens, &error), BATON_INVALID);
     ck_assert_ptr_nonnull(strstr(error.text, "chmod 600"));
-    ck_assert_ptr_null(tokens_find(tokens, token, 1, &expired));
+    ck_assert_ptr_null(tokens_find_unexpired_by_secret(tokens, token, 1, &expired));
     tokens_free(tokens);
 }
 
-TEST(tokens_that_can_not_be_used_are_not_lost_and_count_again_after_a_reload)
+TEST(unsafe_token_file_is_preserved_and_works_after_chmod_and_reload)
 {
     struct control *control = batond->control;
     struct baton_error error;
@@ -591,18 +596,20 @@ TEST(tokens_that_can_not_be_used_are_not_lost_and_count_again_after_a_reload)
     snprintf(token, sizeof token, "%s", make_token("otto"));
     snprintf(file, sizeof file, "%s/" TOKENS_FILE, folder);
     ck_assert_int_eq(chmod(file, 0666), 0);
-    control_configure(control, &config);
-    ck_assert_ptr_null(tokens_find(control->tokens, token, 1, &expired));
+    control_reload_tokens_and_api(control, &config);
+    ck_assert_ptr_null(tokens_find_unexpired_by_secret(control->tokens, token, 1, &expired));
     ck_assert_int_eq(
-        tokens_add(control->tokens, "anna", false, 1, 0, other, &error), BATON_INVALID);
+        tokens_generate_and_save(control->tokens, "anna", false, 1, 0, other, &error),
+        BATON_INVALID);
     ck_assert_ptr_nonnull(strstr(error.text, "chmod 600 it, and reload"));
     ck_assert_int_eq(tokens_remove(control->tokens, "otto", &error), BATON_INVALID);
     ck_assert_int_eq(chmod(file, 0600), 0);
-    control_configure(control, &config);
-    ck_assert_str_eq(tokens_find(control->tokens, token, 1, &expired)->name, "otto");
+    control_reload_tokens_and_api(control, &config);
+    ck_assert_str_eq(
+        tokens_find_unexpired_by_secret(control->tokens, token, 1, &expired)->name, "otto");
 }
 
-static const char *const no_tokens[] = {
+static const char *const malformed_token_files[] = {
     "{}",
     "[{\"name\": 7}]",
     "[{\"name\": \"otto\", \"role\": \"king\", \"hash\": \"00\"}]",
@@ -610,7 +617,7 @@ static const char *const no_tokens[] = {
     "[",
 };
 
-TEST_EACH(a_file_that_holds_no_tokens_is_said_and_lets_nobody_in, COUNT(no_tokens))
+TEST_EACH(malformed_token_file_is_reported_and_grants_no_access, COUNT(malformed_token_files))
 {
     struct tokens *tokens;
     struct baton_error error = {0};
@@ -622,30 +629,33 @@ TEST_EACH(a_file_that_holds_no_tokens_is_said_and_lets_nobody_in, COUNT(no_token
     snprintf(file, sizeof file, "%s/" TOKENS_FILE, folder);
     to = fopen(file, "we");
     ck_assert_ptr_nonnull(to);
-    fputs(no_tokens[_i], to);
+    fputs(malformed_token_files[_i], to);
     fclose(to);
     ck_assert_int_ne(tokens_open(folder, &tokens, &error), BATON_OK);
     ck_assert_ptr_nonnull(strstr(error.text, TOKENS_FILE));
-    ck_assert_ptr_null(tokens_find(tokens, token, 1, &expired));
+    ck_assert_ptr_null(tokens_find_unexpired_by_secret(tokens, token, 1, &expired));
     tokens_free(tokens);
 }
 
-TEST(a_name_is_taken_once_and_no_name_is_refused)
+TEST(token_name_must_be_unique_and_valid)
 {
     struct tokens *tokens = batond->control->tokens;
     char token[TOKEN_TEXT_SIZE];
     struct baton_error error;
 
     make_token("otto");
-    ck_assert_int_eq(tokens_add(tokens, "otto", true, 1, 0, token, &error), BATON_REFUSED);
-    ck_assert_int_eq(tokens_add(tokens, "", true, 1, 0, token, &error), BATON_INVALID);
-    ck_assert_int_eq(tokens_add(tokens, "a b", true, 1, 0, token, &error), BATON_INVALID);
+    ck_assert_int_eq(
+        tokens_generate_and_save(tokens, "otto", true, 1, 0, token, &error), BATON_REFUSED);
+    ck_assert_int_eq(
+        tokens_generate_and_save(tokens, "", true, 1, 0, token, &error), BATON_INVALID);
+    ck_assert_int_eq(
+        tokens_generate_and_save(tokens, "a b", true, 1, 0, token, &error), BATON_INVALID);
     ck_assert_int_eq(tokens_remove(tokens, "anna", &error), BATON_NOT_FOUND);
     ck_assert_int_eq(tokens_remove(tokens, "otto", &error), BATON_OK);
     ck_assert_int_eq(tokens_count(tokens), 0);
 }
 
-TEST(its_key_is_for_its_owner_only)
+TEST(generated_key_has_mode_0600)
 {
     struct stat status;
     char file[128];
@@ -655,8 +665,8 @@ TEST(its_key_is_for_its_owner_only)
     ck_assert_int_eq(status.st_mode & 0777, 0600);
 }
 
-/* Who is given the certificate to trust comes by whatever leads here. */
-TEST(its_certificate_is_for_all_names_and_addresses_of_this_host)
+/* A client that trusts the certificate may connect by any name or address of the host. */
+TEST(generated_certificate_covers_the_host_name_and_addresses)
 {
     char file[128], name[256];
     struct ifaddrs *all, *one;
@@ -676,7 +686,9 @@ TEST(its_certificate_is_for_all_names_and_addresses_of_this_host)
             getnameinfo(
                 one->ifa_addr, sizeof(struct sockaddr_in), name, sizeof name, NULL, 0,
                 NI_NUMERICHOST);
-            ck_assert_msg(X509_check_ip_asc(certificate, name, 0) == 1, "not for %s", name);
+            ck_assert_msg(
+                X509_check_ip_asc(certificate, name, 0) == 1, "the certificate is not valid for %s",
+                name);
         }
     }
     freeifaddrs(all);

@@ -1,5 +1,5 @@
-/* Prometheus' text, over scripted controllers: what is counted when, names that don't behave, and
- * the manual's table of metrics. */
+/* Tests the Prometheus exposition with stub controllers: counters, histograms, escaping of names,
+ * and the manual's list of metrics. */
 #include "api/metrics/metrics.h"
 #include "unit.h"
 
@@ -9,7 +9,7 @@
 
 #define NODES 2
 
-/* ---- A controller that is told what it is --------------------------------------------------- */
+/* ---- Stub controller ---- */
 
 struct controller {
     struct group group;
@@ -22,10 +22,9 @@ struct controller {
 
 static int64_t now_ms;
 static struct controller mail;
-static struct controller *const all[] = {&mail};
 static struct metrics *metrics;
 static char *text;
-static size_t want; /* bytes of a piece */
+static size_t chunk_size; /* requested chunk size in bytes */
 
 const struct group *controller_group(const struct controller *controller)
 {
@@ -45,7 +44,8 @@ struct policy_usage policy_usage(const struct policy *policy)
         .memory = 4096, .memory_max = 1 << 20, .entries = 7, .ran_ns = 1500000};
 }
 
-void controller_lease(const struct controller *controller, struct controller_lease *out)
+void controller_get_etcd_lease_status(
+    const struct controller *controller, struct controller_lease *out)
 {
     (void)controller;
     memset(out, 0, sizeof *out);
@@ -54,15 +54,17 @@ void controller_lease(const struct controller *controller, struct controller_lea
     out->guard_ms = now_ms + 1;
 }
 
-static struct controller_sight sight;
+static struct controller_peer_visibility visibility;
 
-void controller_sight(const struct controller *controller, struct controller_sight *out)
+void controller_get_peer_data_staleness(
+    const struct controller *controller, struct controller_peer_visibility *out)
 {
     (void)controller;
-    *out = sight;
+    *out = visibility;
 }
 
-void controller_service(const struct controller *controller, struct controller_service *out)
+void controller_assess_service_health(
+    const struct controller *controller, struct controller_service *out)
 {
     out->level = controller->serves == GROUP_NO ? SERVICE_DOWN : SERVICE_UP;
 }
@@ -72,41 +74,41 @@ const char *controller_resource_detail(const struct controller *controller, int 
     return controller->resource[node][resource].status.detail;
 }
 
-const struct group_start_failure *controller_start_failure(
+const struct group_start_failure *controller_last_failed_start(
     const struct controller *controller, int node)
 {
     return node == 1 && controller->failure.step[0] != '\0' ? &controller->failure : NULL;
 }
 
-const struct readiness *controller_readiness(const struct controller *controller)
+const struct readiness *controller_get_readiness_checks(const struct controller *controller)
 {
     (void)controller;
     return NULL;
 }
 
-struct readiness_sum readiness_sum(const struct readiness *readiness)
+struct readiness_summary readiness_summary(const struct readiness *readiness)
 {
     (void)readiness;
-    return (struct readiness_sum){0};
+    return (struct readiness_summary){0};
 }
 
-static int64_t on_now(struct world *world)
+static int64_t get_now_ms(struct world *world)
 {
     (void)world;
     return now_ms;
 }
 
-static const struct world_ops ops = {.now_ms = on_now, .wall_ms = on_now};
+static const struct world_ops ops = {.now_ms = get_now_ms, .wall_ms = get_now_ms};
 static struct world world = {&ops};
 
-/* ---- Saying and asking ---------------------------------------------------------------------- */
+/* ---- Helpers ---- */
 
 static void set_up(void)
 {
     int i;
 
     now_ms = 1000000;
-    want = SIZE_MAX;
+    chunk_size = SIZE_MAX;
     memset(&mail, 0, sizeof mail);
     mail.group =
         (struct group){.name = "mail",
@@ -121,7 +123,8 @@ static void set_up(void)
     }
     mail.node[0].state = FSM_ACTIVE;
     mail.node[1].state = FSM_STANDBY;
-    metrics = metrics_new(&world, all, 1);
+    metrics = metrics_new(&world);
+    metrics_add_group(metrics, &mail);
 }
 
 static void tear_down(void)
@@ -131,10 +134,10 @@ static void tear_down(void)
     text = NULL;
 }
 
-static void write_text(void)
+static void format_metrics(void)
 {
     static const struct metrics_facts facts = {
-        .version = "1.2", .socket_clients = 3, .journal_errors = 4, .shares = true};
+        .version = "1.2", .socket_clients = 3, .journal_write_errors = 4, .in_pool = true};
     size_t len = 0, all_len;
     int64_t at = 0;
     FILE *to;
@@ -142,7 +145,7 @@ static void write_text(void)
     free(text);
     to = open_memstream(&text, &all_len);
     do {
-        char *piece = metrics_text(metrics, &facts, want, &at, &len);
+        char *piece = metrics_format_chunk(metrics, &facts, chunk_size, &at, &len);
 
         ck_assert_ptr_nonnull(piece);
         ck_assert_int_eq(piece[len - 1], '\n');
@@ -152,44 +155,45 @@ static void write_text(void)
     ck_assert_int_eq(fclose(to), 0);
 }
 
-/* The whole line is there. */
+/* Asserts that the metrics text contains `line` as a complete line. */
 #define ck_line(line)                                                                              \
     ck_assert_msg(strstr(text, "\n" line "\n") != NULL, "no line %s in\n%s", line, text)
 
-static void observe(int node, int probe, enum group_outcome outcome, int64_t latency_us)
+static void record_observation(int node, int probe, enum group_outcome outcome, int64_t latency_us)
 {
     struct group_health *health = &mail.node[node].health[probe];
 
     health->last = outcome;
     health->latency_us = latency_us;
-    metrics_news(
+    metrics_count_group_event(
         metrics, &mail,
         &(struct group_record){.kind = GROUP_REC_OBSERVED, .node = node, .probe = probe});
 }
 
-static void notice(enum group_notice what)
+static void record_notice(enum group_notice what)
 {
-    metrics_news(metrics, &mail, &(struct group_record){.kind = GROUP_REC_NOTICE, .notice = what});
+    metrics_count_group_event(
+        metrics, &mail, &(struct group_record){.kind = GROUP_REC_NOTICE, .notice = what});
 }
 
-static void begin(enum group_move_kind kind)
+static void begin_move(enum group_move_kind kind)
 {
     mail.group.move.kind = kind;
     mail.group.move.began_ms = now_ms;
-    notice(GROUP_NOTICE_FAILOVER);
+    record_notice(GROUP_NOTICE_FAILOVER);
 }
 
 /* ---- Tests ---------------------------------------------------------------------------------- */
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(latencies_fall_into_buckets_and_unknown_into_none)
+TEST(latency_histogram_excludes_unknown_outcomes)
 {
-    observe(0, 0, GROUP_OK, 1000); /* an upper bound is in its bucket */
-    observe(0, 0, GROUP_OK, 1001);
-    observe(0, 0, GROUP_FAIL, 31000000);
-    observe(0, 0, GROUP_UNKNOWN, 5);
-    write_text();
+    record_observation(0, 0, GROUP_OK, 1000); /* bucket bounds are inclusive */
+    record_observation(0, 0, GROUP_OK, 1001);
+    record_observation(0, 0, GROUP_FAIL, 31000000);
+    record_observation(0, 0, GROUP_UNKNOWN, 5);
+    format_metrics();
     ck_line("baton_probe_latency_seconds_bucket{group=\"mail\",node=\"server01\",probe=\"smtp\","
             "le=\"0.001\"} 1");
     ck_line("baton_probe_latency_seconds_bucket{group=\"mail\",node=\"server01\",probe=\"smtp\","
@@ -206,15 +210,15 @@ TEST(latencies_fall_into_buckets_and_unknown_into_none)
     ck_line("baton_probe_latency_seconds_count{group=\"mail\",node=\"server02\",probe=\"smtp\"} 0");
 }
 
-TEST(a_reload_keeps_what_was_counted_of_probes_that_keep_their_name)
+TEST(reload_keeps_counters_of_probes_with_unchanged_names)
 {
-    observe(1, 1, GROUP_OK, 10);
+    record_observation(1, 1, GROUP_OK, 10);
     mail.group.rules.n_probes = 3;
     snprintf(mail.group.rules.probe[0].name, GROUP_NAME_MAX, "imap");
     snprintf(mail.group.rules.probe[1].name, GROUP_NAME_MAX, "share");
     snprintf(mail.group.rules.probe[2].name, GROUP_NAME_MAX, "web");
-    observe(1, 0, GROUP_OK, 10);
-    write_text();
+    record_observation(1, 0, GROUP_OK, 10);
+    format_metrics();
     ck_line("baton_probe_latency_seconds_count{group=\"mail\",node=\"server02\",probe=\"imap\"} 1");
     ck_line("baton_probe_latency_seconds_count{group=\"mail\",node=\"server02\",probe=\"web\"} 1");
     ck_assert_ptr_null(strstr(text, "smtp"));
@@ -222,58 +226,59 @@ TEST(a_reload_keeps_what_was_counted_of_probes_that_keep_their_name)
 
 TEST(the_outage_is_the_time_without_an_active_node)
 {
-    mail.group.phase = GROUP_SETTLING; /* it may well serve all the time */
+    mail.group.phase = GROUP_SETTLING; /* the service may be up during this phase */
     mail.node[0].state = FSM_UNKNOWN;
-    notice(GROUP_NOTICE_TRANSITION);
+    record_notice(GROUP_NOTICE_TRANSITION);
     now_ms += 5000;
     mail.group.phase = GROUP_RUNNING;
     mail.node[0].state = FSM_ACTIVE;
-    notice(GROUP_NOTICE_ADOPTED);
+    record_notice(GROUP_NOTICE_ADOPTED);
     now_ms += 60000;
     mail.node[0].state = FSM_DEGRADED;
-    notice(GROUP_NOTICE_TRANSITION);
+    record_notice(GROUP_NOTICE_TRANSITION);
     now_ms += 1250;
-    write_text();
+    format_metrics();
     ck_line("baton_outage_seconds_total{group=\"mail\"} 1.25");
     ck_line("baton_group_active{group=\"mail\"} 0");
     now_ms += 750;
     mail.node[1].state = FSM_ACTIVE;
-    notice(GROUP_NOTICE_TRANSITION);
+    record_notice(GROUP_NOTICE_TRANSITION);
     now_ms += 9000;
-    write_text();
+    format_metrics();
     ck_line("baton_outage_seconds_total{group=\"mail\"} 2");
     ck_line("baton_group_active{group=\"mail\"} 1");
 }
 
-TEST(handovers_are_counted_by_kind_and_end_and_completed_ones_timed)
+TEST(moves_are_counted_by_kind_and_result_and_timed_if_completed)
 {
-    begin(GROUP_MOVE_FAILOVER);
-    write_text();
-    ck_line("baton_handover_running{group=\"mail\"} 1");
+    begin_move(GROUP_MOVE_FAILOVER);
+    format_metrics();
+    ck_line("baton_move_running{group=\"mail\"} 1");
     now_ms += 1500;
-    mail.group.move.kind = GROUP_MOVE_FAILBACK; /* the next one is there when the end is told */
+    /* the next move is set before the last one's notice */
+    mail.group.move.kind = GROUP_MOVE_FAILBACK;
     mail.group.move.began_ms = now_ms;
-    notice(GROUP_NOTICE_COMPLETED);
+    record_notice(GROUP_NOTICE_COMPLETED);
     now_ms += 9000;
     mail.group.move.kind = GROUP_MOVE_NONE;
-    notice(GROUP_NOTICE_CANCELLED);
-    write_text();
-    ck_line("baton_handovers_total{group=\"mail\",kind=\"failover\",end=\"completed\"} 1");
-    ck_line("baton_handovers_total{group=\"mail\",kind=\"failback\",end=\"cancelled\"} 1");
-    ck_line("baton_handover_duration_seconds_sum{group=\"mail\",kind=\"failover\"} 1.5");
-    ck_line("baton_handover_duration_seconds_bucket{group=\"mail\",kind=\"failover\",le=\"1\"} 0");
-    ck_line("baton_handover_duration_seconds_bucket{group=\"mail\",kind=\"failover\",le=\"2\"} 1");
-    ck_line("baton_handover_duration_seconds_count{group=\"mail\",kind=\"failback\"} 0");
-    ck_line("baton_handover_running{group=\"mail\"} 0");
+    record_notice(GROUP_NOTICE_CANCELLED);
+    format_metrics();
+    ck_line("baton_moves_total{group=\"mail\",kind=\"failover\",result=\"completed\"} 1");
+    ck_line("baton_moves_total{group=\"mail\",kind=\"failback\",result=\"cancelled\"} 1");
+    ck_line("baton_move_duration_seconds_sum{group=\"mail\",kind=\"failover\"} 1.5");
+    ck_line("baton_move_duration_seconds_bucket{group=\"mail\",kind=\"failover\",le=\"1\"} 0");
+    ck_line("baton_move_duration_seconds_bucket{group=\"mail\",kind=\"failover\",le=\"2\"} 1");
+    ck_line("baton_move_duration_seconds_count{group=\"mail\",kind=\"failback\"} 0");
+    ck_line("baton_move_running{group=\"mail\"} 0");
 }
 
-TEST(states_holds_and_facts_are_as_they_are_now)
+TEST(gauges_show_current_states_and_block_reasons)
 {
     mail.group.blocked = GROUP_BLOCKED_JOURNAL;
     mail.group.epoch = 8;
-    write_text();
+    format_metrics();
     ck_line("baton_build_info{version=\"1.2\"} 1");
-    ck_line("baton_clients{door=\"socket\"} 3");
+    ck_line("baton_clients{listener=\"socket\"} 3");
     ck_line("baton_journal_errors_total 4");
     ck_line("baton_controller_lease 0");
     ck_line("baton_group_epoch{group=\"mail\"} 8");
@@ -285,37 +290,37 @@ TEST(states_holds_and_facts_are_as_they_are_now)
     ck_assert_ptr_null(strstr(text, "\nbaton_lease_margin_seconds{")); /* there is no lease */
 }
 
-TEST(a_lease_has_its_margin)
+TEST(lease_margin_is_exported)
 {
     struct group_peers peers = {.self = 1, .stop_at_ms = now_ms + 5900};
 
     mail.group.peers = &peers;
-    write_text();
+    format_metrics();
     ck_line("baton_lease_margin_seconds{group=\"mail\"} 5.9");
     ck_line("baton_lease_renewals_total{group=\"mail\",outcome=\"fail\"} 1");
     ck_line("baton_peer_alive{group=\"mail\",node=\"server01\"} 0");
     now_ms += 6000;
-    write_text();
+    format_metrics();
     ck_line("baton_lease_margin_seconds{group=\"mail\"} 0");
 }
 
-TEST(stale_news_of_another_node_is_not_shown_as_current)
+TEST(stale_peer_state_is_not_shown_as_current)
 {
     struct group_peers peers = {.self = 1};
 
     mail.group.peers = &peers;
     mail.node[0].alive = true;
     mail.node[0].state = FSM_ACTIVE;
-    sight = (struct controller_sight){.stale_ms = 30000, .blind = true};
-    write_text();
+    visibility = (struct controller_peer_visibility){.stale_ms = 30000, .service_unknown = true};
+    format_metrics();
     ck_line("baton_peers_stale_seconds{group=\"mail\"} 30");
     ck_line("baton_node_state{group=\"mail\",node=\"server01\",state=\"Unknown\"} 1");
     ck_line("baton_peer_alive{group=\"mail\",node=\"server01\"} 0");
     ck_assert_ptr_null(strstr(text, "\nbaton_group_active{"));
-    sight = (struct controller_sight){0};
+    visibility = (struct controller_peer_visibility){0};
 }
 
-/* No configuration can have them; but if one could, a line would stay a line. */
+/* The configuration rejects such names, but they still must not break the line format. */
 TEST(hostile_names_are_escaped)
 {
     char *full = mail.node[0].name;
@@ -323,7 +328,7 @@ TEST(hostile_names_are_escaped)
     snprintf(mail.group.name, sizeof mail.group.name, "a\"} 1\nb\\c\xff");
     memset(full, '"', GROUP_NAME_MAX - 1);
     memset(mail.group.rules.probe[0].name, '\n', GROUP_NAME_MAX - 1);
-    write_text();
+    format_metrics();
     ck_line("baton_group_epoch{group=\"a\\\"} 1\\nb\\\\c?\"} 0");
     for (const char *line = text; *line != '\0'; line = strchr(line, '\n') + 1) {
         ck_assert_msg(
@@ -333,7 +338,7 @@ TEST(hostile_names_are_escaped)
     }
 }
 
-/* Another one like `mail`. */
+/* Registers a copy of the group `mail` under another name. */
 static void add_group(struct controller *to, const char *name)
 {
     *to = mail;
@@ -341,28 +346,28 @@ static void add_group(struct controller *to, const char *name)
     to->group.node = to->node;
     to->node[0].health = to->health[0];
     to->node[1].health = to->health[1];
-    metrics_add(metrics, to);
+    metrics_add_group(metrics, to);
 }
 
-TEST(many_pieces_make_the_same_text_as_one)
+TEST(output_is_independent_of_chunk_size)
 {
     struct controller files, web;
     char *whole;
 
     add_group(&files, "files");
     add_group(&web, "web");
-    write_text();
+    format_metrics();
     whole = strdup(text);
-    *strstr(whole, "\nprocess_") = 0; /* time goes on */
-    for (want = 1; want < 20000; want = want * 3 + 1) {
-        write_text();
+    *strstr(whole, "\nprocess_") = 0; /* process metrics change between calls */
+    for (chunk_size = 1; chunk_size < 20000; chunk_size = chunk_size * 3 + 1) {
+        format_metrics();
         *strstr(text, "\nprocess_") = 0;
         ck_assert_str_eq(text, whole);
     }
     free(whole);
 }
 
-TEST(a_group_that_goes_between_two_pieces_takes_no_other_with_it)
+TEST(removing_a_group_between_chunks_skips_no_other_group)
 {
     static const struct metrics_facts facts = {.version = "1.2"};
     static const char before[] = "baton_outage_seconds_total{group=\"files\"} 0\n";
@@ -375,11 +380,11 @@ TEST(a_group_that_goes_between_two_pieces_takes_no_other_with_it)
     add_group(&web, "web");
     do {
         free(text);
-        text = metrics_text(metrics, &facts, 1, &at, &len);
+        text = metrics_format_chunk(metrics, &facts, 1, &at, &len);
     } while (at != 0 && strncmp(text, before, len) != 0);
-    metrics_remove(metrics, &files);
+    metrics_remove_group(metrics, &files);
     free(text);
-    text = metrics_text(metrics, &facts, 1, &at, &len);
+    text = metrics_format_chunk(metrics, &facts, 1, &at, &len);
     ck_assert_uint_eq(len, strlen(after));
     ck_assert_mem_eq(text, after, len);
 }
@@ -394,8 +399,8 @@ TEST(resources_a_wait_and_a_failed_start_are_shown)
     mail.node[0].running = GROUP_YES;
     mail.failure = (struct group_start_failure){"start postfix", "no \"main.cf\"", 7000};
     mail.serves = GROUP_NO;
-    sight.failsafe_owner = GROUP_NOBODY;
-    write_text();
+    visibility.failsafe_owner = GROUP_NOBODY;
+    format_metrics();
     ck_line("baton_resource_state{group=\"mail\",node=\"server01\",resource=\"postfix\",kind="
             "\"unit\",state=\"starting\"} 1");
     ck_line("baton_resource_state{group=\"mail\",node=\"server02\",resource=\"postfix\",kind="
@@ -415,33 +420,32 @@ TEST(the_error_of_a_start_is_a_short_label_without_times_and_pids)
 
     mail.failure = (struct group_start_failure){"start a", "03:14:15 a[31337]: exit 203 ", 7000};
     memset(strchr(mail.failure.error, '\0'), 'x', 200);
-    write_text();
+    format_metrics();
     label = strstr(text, "\"# a[#]: exit 203 x");
     ck_assert_ptr_nonnull(label);
     ck_assert_uint_eq(strcspn(label + 1, "\""), 120);
 }
 
-/* Each metric has a line "`.It Ic NAME`" in the manual, in the same order, and the other way round.
- */
+/* The manual must have a list entry for exactly the exported metrics, in the same order. */
 TEST(the_manual_has_all_metrics)
 {
-    static char page[1 << 17], said[1 << 14], is[1 << 14];
-    FILE *file = fopen(SOURCE_DIR "/tools/man/baton-monitoring.7", "r");
+    static char page[1 << 17], documented[1 << 14], exported[1 << 14];
+    FILE *file = fopen(SOURCE_DIR "/tools/manual/reference/baton-metrics.7.md", "r");
     char *line, *save = NULL, name[100];
 
     ck_assert_ptr_nonnull(file);
     page[fread(page, 1, sizeof page - 1, file)] = '\0';
     fclose(file);
     for (line = strtok_r(page, "\n", &save); line != NULL; line = strtok_r(NULL, "\n", &save)) {
-        if (sscanf(line, ".It Ic %99[a-z_]", name) == 1) {
-            strcat(strcat(said, name), "\n");
+        if (sscanf(line, "- `%99[a-z_]", name) == 1) {
+            strcat(strcat(documented, name), "\n");
         }
     }
-    write_text();
+    format_metrics();
     for (line = strtok_r(text, "\n", &save); line != NULL; line = strtok_r(NULL, "\n", &save)) {
         if (sscanf(line, "# TYPE %99s", name) == 1) {
-            strcat(strcat(is, name), "\n");
+            strcat(strcat(exported, name), "\n");
         }
     }
-    ck_assert_str_eq(said, is);
+    ck_assert_str_eq(documented, exported);
 }

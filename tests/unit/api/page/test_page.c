@@ -1,5 +1,5 @@
-/* The web page in the program: its files are there, fit together and need no exception from a
- * strict Content-Security-Policy. How it looks and works: tests/live/page/page.sh. */
+/* Tests the embedded web page: all referenced assets exist, and they comply with a strict
+ * Content-Security-Policy. tests/live/page/page.sh tests its appearance and behaviour. */
 #include "api/page/page.h"
 #include "unit.h"
 
@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SENT_MAX 100000 /* bytes of the whole page, as a browser takes it */
+#define SENT_MAX 100000 /* maximum compressed size of all assets, in bytes */
 
-static char *text_of(const struct page_asset *asset)
+static char *copy_asset_text(const struct page_asset *asset)
 {
     char *text = calloc(1, asset->plain_len + 1);
 
@@ -21,21 +21,21 @@ static char *text_of(const struct page_asset *asset)
 TEST(each_file_is_found_by_its_path)
 {
     size_t count, i;
-    const struct page_asset *assets = page_assets(&count);
+    const struct page_asset *assets = page_list_assets(&count);
 
     for (i = 0; i < count; i++) {
-        ck_assert_ptr_eq(page_find(assets[i].path), &assets[i]);
+        ck_assert_ptr_eq(page_find_asset(assets[i].path), &assets[i]);
         ck_assert_int_gt((int)assets[i].plain_len, 0);
     }
-    ck_assert_ptr_null(page_find("/app"));
-    ck_assert_ptr_null(page_find("/../app.js"));
-    ck_assert_ptr_null(page_find(""));
+    ck_assert_ptr_null(page_find_asset("/app"));
+    ck_assert_ptr_null(page_find_asset("/../app.js"));
+    ck_assert_ptr_null(page_find_asset(""));
 }
 
-TEST(the_compressed_bytes_are_of_the_same_file)
+TEST(gzip_trailer_matches_the_asset_size)
 {
     size_t count, i;
-    const struct page_asset *assets = page_assets(&count);
+    const struct page_asset *assets = page_list_assets(&count);
 
     for (i = 0; i < count; i++) {
         const unsigned char *gzip = assets[i].gzip, *end = gzip + assets[i].gzip_len;
@@ -46,10 +46,10 @@ TEST(the_compressed_bytes_are_of_the_same_file)
     }
 }
 
-TEST(an_etag_is_a_quoted_string_and_of_one_file_only)
+TEST(etags_are_quoted_and_unique)
 {
     size_t count, i, k;
-    const struct page_asset *assets = page_assets(&count);
+    const struct page_asset *assets = page_list_assets(&count);
 
     for (i = 0; i < count; i++) {
         size_t len = strlen(assets[i].etag);
@@ -61,14 +61,14 @@ TEST(an_etag_is_a_quoted_string_and_of_one_file_only)
     }
 }
 
-TEST(all_that_a_file_names_is_there)
+TEST(all_referenced_assets_exist)
 {
     static const char *const before[] = {"src=\"/", "href=\"/", "src:\"/", "href:\"/", "from \"./"};
     size_t count, i, k, found = 0;
-    const struct page_asset *assets = page_assets(&count);
+    const struct page_asset *assets = page_list_assets(&count);
 
     for (i = 0; i < count; i++) {
-        char *text = text_of(&assets[i]);
+        char *text = copy_asset_text(&assets[i]);
 
         for (k = 0; k < sizeof before / sizeof before[0]; k++) {
             const char *at = text;
@@ -78,7 +78,7 @@ TEST(all_that_a_file_names_is_there)
 
                 at += strlen(before[k]);
                 snprintf(path, sizeof path, "/%.*s", (int)strcspn(at, "\""), at);
-                ck_assert_msg(page_find(path) != NULL, "%s names %s", assets[i].path, path);
+                ck_assert_msg(page_find_asset(path) != NULL, "%s names %s", assets[i].path, path);
                 found++;
             }
         }
@@ -87,17 +87,17 @@ TEST(all_that_a_file_names_is_there)
     ck_assert_uint_gt(found, 4);
 }
 
-TEST(one_style_is_inline_and_the_policy_knows_it)
+TEST(only_inline_style_has_a_hash_in_the_csp)
 {
-    char *text = text_of(page_find("/")), *style = strstr(text, "<style>"), *hash;
+    char *text = copy_asset_text(page_find_asset("/")), *style = strstr(text, "<style>"), *hash;
 
     ck_assert_ptr_nonnull(style);
     ck_assert_ptr_null(strstr(style + 1, "<style"));
     ck_assert_ptr_nonnull(strstr(style, ".verdict")); /* all of app.css */
-    hash = strstr(page_policy(), "style-src 'self' 'sha256-");
+    hash = strstr(page_security_policy(), "style-src 'self' 'sha256-");
     ck_assert_ptr_nonnull(hash);
     ck_assert_uint_eq(strcspn(hash + strlen("style-src 'self' 'sha256-"), "'"), 44);
-    ck_assert_ptr_null(strstr(page_policy(), "unsafe"));
+    ck_assert_ptr_null(strstr(page_security_policy(), "unsafe"));
     free(text);
 }
 
@@ -107,12 +107,12 @@ TEST(no_script_is_inline_and_no_text_becomes_html)
         "<script>",           " style=",        " onclick=", " onload=", "innerHTML", "outerHTML",
         "insertAdjacentHTML", "document.write", "eval(",     "http://",  "https://"};
     size_t count, i, k;
-    const struct page_asset *assets = page_assets(&count);
+    const struct page_asset *assets = page_list_assets(&count);
 
     for (i = 0; i < count; i++) {
-        char *text = text_of(&assets[i]), *at;
+        char *text = copy_asset_text(&assets[i]), *at;
 
-        /* The names of SVG and of uPlot's home are no addresses that anybody asks. */
+        /* The SVG namespace and uPlot's project URL are never fetched. */
         while ((at = strstr(text, "http://www.w3.org/")) != NULL ||
                (at = strstr(text, "https://github.com/leeoniya/uPlot")) != NULL) {
             memset(at, ' ', 8);
@@ -125,10 +125,10 @@ TEST(no_script_is_inline_and_no_text_becomes_html)
     }
 }
 
-TEST(all_of_it_is_small)
+TEST(compressed_page_is_below_the_size_limit)
 {
     size_t count, i, sent = 0, plain = 0;
-    const struct page_asset *assets = page_assets(&count);
+    const struct page_asset *assets = page_list_assets(&count);
 
     for (i = 0; i < count; i++) {
         sent += assets[i].gzip_len;

@@ -1,4 +1,4 @@
-/* The headline and the status of real controllers and policies, in simulated scenarios. */
+/* Tests the status headline and JSON with real controllers and policies in simulated scenarios. */
 #include "api/client.h"
 #include "check/simulation.h"
 #include "sim/world/sim.h"
@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define SCENARIOS SOURCE_DIR "/tests/scenario/"
-#define GRACE_S   15 /* the interval and the timeout of the probe of a share */
+#define GRACE_S   15 /* interval plus timeout of the share probe */
 
 static struct simulation *simulation;
 static struct scenario *scenario;
@@ -24,7 +24,7 @@ static void open_configuration(const char *name)
     char file[512];
 
     snprintf(file, sizeof file, SCENARIOS "config/%s.xml", name);
-    ck_ok(simulation_open(file, NULL, NULL, &simulation, &error));
+    ck_ok(simulation_load_from_config(file, NULL, NULL, &simulation, &error));
 }
 
 static void start_scenario(const char *text)
@@ -32,7 +32,7 @@ static void start_scenario(const char *text)
     struct run_setup setup = {.seed = 1, .quiet = true};
 
     ck_ok(scenario_read("test.lua", text, strlen(text), &simulation->site, &scenario, &error));
-    simulation_setup(simulation, &setup);
+    simulation_fill_run_setup(simulation, &setup);
     setup.scenario = scenario;
     ck_ok(run_new(&setup, &run, &error));
 }
@@ -52,13 +52,13 @@ static void run_until(int64_t second)
     }
 }
 
-/* The headline, and then the JSON. Valid until the next call. */
+/* Returns the headline followed by the status JSON, in a static buffer. */
 static const char *read_status(void)
 {
     static char text[1 << 15];
-    struct world *world = sim_instance_world(run_sim(run), SIM_CONTROLLER);
-    json_t *group = control_json_group(run_controller(run), world);
-    char *headline = control_headline(run_controller(run), world);
+    struct world *world = sim_daemon_io_interface(run_get_simulator(run), SIM_CONTROLLER);
+    json_t *group = control_json_group(run_find_first_live_controller(run), world);
+    char *headline = control_format_headline(run_find_first_live_controller(run), world);
     char *json = json_dumps(group, JSON_COMPACT);
 
     snprintf(text, sizeof text, "%s\n%s", headline, json);
@@ -115,7 +115,7 @@ static const struct {
     /* clang-format on */
 };
 
-TEST_EACH(the_status_says_what_the_evidence_proves, COUNT(cases))
+TEST_EACH(status_reports_only_what_the_evidence_proves, COUNT(cases))
 {
     char text[512];
 
@@ -133,10 +133,10 @@ TEST_EACH(the_status_says_what_the_evidence_proves, COUNT(cases))
         }
     }
     end_scenario();
-    simulation_close(simulation);
+    simulation_free(simulation);
 }
 
-/* Neither "runs on" nor "is DOWN" may contradict the simulated client for long. */
+/* Asserts that the reported service level contradicts the simulated client for at most GRACE_S. */
 static void compare_with_client(const char *file)
 {
     int64_t outage_ms = 0;
@@ -147,10 +147,10 @@ static void compare_with_client(const char *file)
         bool served;
 
         run_until(second);
-        served = run_figures(run).outage_ms == outage_ms;
-        outage_ms = run_figures(run).outage_ms;
-        if (run_controller(run) != NULL) {
-            controller_service(run_controller(run), &service);
+        served = run_statistics(run).outage_ms == outage_ms;
+        outage_ms = run_statistics(run).outage_ms;
+        if (run_find_first_live_controller(run) != NULL) {
+            controller_assess_service_health(run_find_first_live_controller(run), &service);
         }
         wrong_s = service.level == (served ? SERVICE_DOWN : SERVICE_UP) ? wrong_s + 1 : 0;
         ck_assert_msg(wrong_s <= GRACE_S, "%s at %d s: %.300s", file, second, read_status());
@@ -182,5 +182,5 @@ TEST_EACH(the_headline_agrees_with_the_client, COUNT(libraries))
         end_scenario();
     }
     globfree(&found);
-    simulation_close(simulation);
+    simulation_free(simulation);
 }

@@ -1,5 +1,5 @@
-/* Drills in a simulated world: what they cost the clients, when they are refused, where the service
- * is when they fail, and the ones that are planned. */
+/* Tests drills in the simulator: the measured outage, refusals, the location of the service after a
+ * failed drill, and scheduled drills. */
 #include "engine/controller/controller.h"
 #include "engine/group/memory.h"
 #include "engine/shadow/shadow.h"
@@ -11,17 +11,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ACTS                                                                                       \
+#define POLICY_HEAD                                                                                \
     "local function asks(thing) return function(node)\n"                                           \
-    "  return node:exec { command = { 'ask', thing }, asks = thing .. '.up' } end end\n"           \
+    "  return node:exec { command = { 'ask', thing }, query = thing .. '.up' } end end\n"          \
     "return policy { defaults = false, settle = 1, resources = require('address').floating(),\n"   \
     "  health = function(node) return node.disk.ok, node.disk.detail end,\n"                       \
     "  checks = { check { name = 'fan', title = 'the fan turns', run = asks 'fan' } },\n"          \
     "  probes = { disk = probe.custom { every = 1, fall = 1, rise = 1, run = asks 'disk' },\n"
 
-static const char seen[] =
-    ACTS "clients = probe.tcp { port = 25, via = 'floating', on = 'active' } } }\n";
-static const char unseen[] = ACTS "} }\n";
+static const char with_client_probe[] =
+    POLICY_HEAD "clients = probe.tcp { port = 25, via = 'floating', on = 'active' } } }\n";
+static const char without_client_probe[] = POLICY_HEAD "} }\n";
 
 static struct sim *sim;
 static struct world *shadow;
@@ -29,32 +29,32 @@ static struct controller *controller;
 static struct site site;
 static struct group_memory memory;
 static const char *lua;
-static char story[4096];
+static char notices[4096];
 static struct baton_error error;
 
-static void on_news(void *arg, const struct controller *from, const struct group_record *news)
+static void on_record(void *arg, const struct controller *from, const struct group_record *record)
 {
-    size_t used = strlen(story);
+    size_t used = strlen(notices);
 
     (void)arg;
     (void)from;
-    if (group_record_is_notice(news) &&
-        (news->notice == GROUP_NOTICE_DRILLED || news->notice == GROUP_NOTICE_DRILL_FAILED)) {
+    if (group_record_is_notice(record) &&
+        (record->notice == GROUP_NOTICE_DRILLED || record->notice == GROUP_NOTICE_DRILL_FAILED)) {
         snprintf(
-            story + used, sizeof story - used, "[%s] %s\n", group_notice_name(news->notice),
-            news->text);
+            notices + used, sizeof notices - used, "[%s] %s\n", group_notice_name(record->notice),
+            record->text);
     }
 }
 
-/* The journal. */
-static void on_told(void *arg, const struct sim_trace *told)
+/* Acts as the journal: applies each record to `memory`. */
+static void on_sim_trace(void *arg, const struct sim_trace *traced)
 {
-    struct world *world = sim_instance_world(sim, SIM_CONTROLLER);
+    struct world *world = sim_daemon_io_interface(sim, SIM_CONTROLLER);
     int i;
 
     (void)arg;
-    for (i = 0; told->kind == SIM_TRACE_RECORD && i < told->n_records; i++) {
-        group_memory_take(&memory, &told->record[i], world->ops->wall_ms(world));
+    for (i = 0; traced->kind == SIM_TRACE_RECORD && i < traced->n_records; i++) {
+        group_memory_replay_journal_record(&memory, &traced->record[i], world->ops->wall_ms(world));
     }
 }
 
@@ -64,9 +64,9 @@ static void set_up(void)
     sim_add_node(sim, "server01", "10.9.0.1");
     sim_add_node(sim, "server02", "10.9.0.2");
     sim_add_address(sim, "10.9.0.100", false);
-    sim_moves_with_baton(sim, "address");
-    sim_serves_at_start(sim, 0);
-    sim->on_trace = on_told;
+    sim_add_movable_resource(sim, "address");
+    sim_set_initially_active(sim, 0);
+    sim->on_trace = on_sim_trace;
     memset(&site, 0, sizeof site);
     site.group = "mail";
     site.floating = "10.9.0.100/24";
@@ -74,28 +74,28 @@ static void set_up(void)
     site.n_nodes = 2;
     site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0};
     site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0};
-    group_memory_init(&memory);
-    story[0] = '\0';
-    lua = seen;
+    group_memory_init_empty(&memory);
+    notices[0] = '\0';
+    lua = with_client_probe;
     shadow = NULL;
     memset(&error, 0, sizeof error);
 }
 
 static int64_t wall_ms(void)
 {
-    struct world *world = sim_instance_world(sim, SIM_CONTROLLER);
+    struct world *world = sim_daemon_io_interface(sim, SIM_CONTROLLER);
 
     return world->ops->wall_ms(world);
 }
 
-static void start(void)
+static void start_controller(void)
 {
     struct controller_setup setup = {
 
-        .world = shadow != NULL ? shadow : sim_instance_world(sim, SIM_CONTROLLER),
+        .world = shadow != NULL ? shadow : sim_daemon_io_interface(sim, SIM_CONTROLLER),
         .shadow = shadow != NULL,
         .ready_every_ms = 10000,
-        .news = on_news,
+        .on_record = on_record,
     };
     struct policy_source source = {
         .file = "test.lua", .text = lua, .len = strlen(lua), .read = modules_read};
@@ -106,14 +106,14 @@ static void start(void)
     controller = controller_new(&setup);
 }
 
-static void pass(int64_t ms)
+static void advance_time(int64_t ms)
 {
     sim_run(sim, sim->now_ms + ms);
 }
 
-static void stop(void)
+static void kill_controller(void)
 {
-    sim_kill(sim, SIM_CONTROLLER, true);
+    sim_kill_daemon(sim, SIM_CONTROLLER, true);
     controller_free(controller);
     controller = NULL;
 }
@@ -123,108 +123,109 @@ static void tear_down(void)
     controller_free(controller);
     controller = NULL;
     shadow_free(shadow);
-    pass(1000);
+    advance_time(1000);
     sim_free(sim);
 }
 
-static enum baton_err drill(void)
+static enum baton_err request_drill(void)
 {
-    return controller_command(
+    return controller_run_operator_command(
         controller, GROUP_CMD_DRILL, GROUP_NOBODY, false, "test", "monthly", &error);
 }
 
-static void refused(const char *why)
+static void assert_drill_refused(const char *why)
 {
-    ck_assert_int_eq(drill(), BATON_REFUSED);
+    ck_assert_int_eq(request_drill(), BATON_REFUSED);
     ck_assert_msg(strstr(error.text, why) != NULL, "%s", error.text);
 }
 
-static void tells(const char *wanted)
+static void assert_notice(const char *wanted)
 {
-    ck_assert_msg(strstr(story, wanted) != NULL, "told was:\n%s", story);
-    story[0] = '\0';
+    ck_assert_msg(strstr(notices, wanted) != NULL, "the notices are:\n%s", notices);
+    notices[0] = '\0';
 }
 
-static int owner(void)
+static int get_owner(void)
 {
     return controller_group(controller)->owner;
 }
 
-static const struct group_drills *kept(void)
+static const struct group_drills *get_drill_history(void)
 {
-    return &controller_drill(controller)->kept;
+    return &controller_get_drill_state(controller)->kept;
 }
-
-/* ------------------------------------------------------------------------------------------- */
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(it_moves_there_and_back_and_says_what_the_clients_saw)
+TEST(drill_moves_there_and_back_and_reports_the_outage)
 {
-    const struct controller_drill *says;
+    const struct controller_drill *state;
     int64_t truth_ms;
     int i;
 
-    start();
-    pass(30000);
-    sim_account_from(sim);
-    ck_assert_msg(drill() == BATON_OK, "%s", error.text);
-    pass(2000);
-    ck_assert_int_eq(owner(), 1);
-    says = controller_drill(controller);
-    pass(20000);
-    ck_assert_int_eq(owner(), 0);
-    ck_assert_int_eq(says->phase, CONTROLLER_DRILL_NONE);
-    tells("[drilled] server02 and back: clients had no answer for ");
-    sim_account(sim);
+    start_controller();
+    advance_time(30000);
+    sim_reset_outage_counters(sim);
+    ck_assert_msg(request_drill() == BATON_OK, "%s", error.text);
+    advance_time(2000);
+    ck_assert_int_eq(get_owner(), 1);
+    state = controller_get_drill_state(controller);
+    advance_time(20000);
+    ck_assert_int_eq(get_owner(), 0);
+    ck_assert_int_eq(state->phase, CONTROLLER_DRILL_NONE);
+    assert_notice("[drilled] moved to server02 and back: clients had no answer for ");
+    sim_update_availability_counters(sim);
     truth_ms = sim->count.outage_longest_ms;
     ck_assert_int_gt(truth_ms, 0);
-    for (i = 0; i < 2; i++) { /* one connection each 25 ms */
-        ck_assert_int_ge(kept()->outage_ms[i], truth_ms);
-        ck_assert_int_le(kept()->outage_ms[i], truth_ms + 60);
+    for (i = 0; i < 2; i++) { /* the outage probe connects every 25 ms */
+        ck_assert_int_ge(get_drill_history()->outage_ms[i], truth_ms);
+        ck_assert_int_le(get_drill_history()->outage_ms[i], truth_ms + 60);
     }
-    ck_assert(kept()->done && !kept()->open);
-    ck_assert_int_eq(controller_group(controller)->n_moves, 0); /* none was unplanned */
+    ck_assert(get_drill_history()->done && !get_drill_history()->open);
+    /* a drill's moves are not counted */
+    ck_assert_int_eq(controller_group(controller)->n_moves, 0);
 }
 
-TEST(without_a_port_on_the_floating_address_it_says_only_how_long_it_took)
+TEST(outage_is_unknown_without_a_probe_of_the_floating_address)
 {
-    lua = unseen;
-    start();
-    pass(30000);
-    ck_assert_int_eq(drill(), BATON_OK);
-    pass(20000);
-    tells("what clients saw is not known: no probe of the policy asks the floating address");
-    ck_assert_int_eq(kept()->outage_ms[0], -1);
-    ck_assert(kept()->done);
+    lua = without_client_probe;
+    start_controller();
+    advance_time(30000);
+    ck_assert_int_eq(request_drill(), BATON_OK);
+    advance_time(20000);
+    assert_notice("the outage is unknown: no probe of the policy connects to the floating address");
+    ck_assert_int_eq(get_drill_history()->outage_ms[0], -1);
+    ck_assert(get_drill_history()->done);
 }
 
-TEST(it_is_refused_where_a_move_would_be)
+TEST(drill_is_refused_whenever_a_move_would_be)
 {
-    start();
-    pass(10);
-    refused("Baton is still starting");
-    pass(30000);
-    controller_command(controller, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "test", "disks", &error);
-    refused("disks");
-    controller_command(controller, GROUP_CMD_RESUME, GROUP_NOBODY, false, "test", NULL, &error);
-    pass(10000);
-    sim_thing(&sim->node[1], "disk")->up = false;
-    pass(2000);
-    refused("no standby is healthy for a drill: server02 is not healthy");
-    sim_thing(&sim->node[1], "disk")->up = true;
-    pass(2000);
-    sim_thing(&sim->node[1], "fan")->up = false;
-    pass(30000);
-    refused("not ready for a move: server02: the fan turns");
-    sim_thing(&sim->node[1], "fan")->up = true;
-    pass(30000);
-    ck_assert_msg(drill() == BATON_OK, "%s", error.text);
-    refused("under way");
-    pass(2000);
-    refused("under way"); /* between the moves */
-    pass(20000);
-    tells("[drilled]");
+    start_controller();
+    advance_time(10);
+    assert_drill_refused("Baton is still starting");
+    advance_time(30000);
+    controller_run_operator_command(
+        controller, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "test", "disks", &error);
+    assert_drill_refused("disks");
+    controller_run_operator_command(
+        controller, GROUP_CMD_RESUME, GROUP_NOBODY, false, "test", NULL, &error);
+    advance_time(10000);
+    sim_node_find_or_add_resource(&sim->node[1], "disk")->up = false;
+    advance_time(2000);
+    assert_drill_refused("no standby is healthy for a drill: server02 is not healthy");
+    sim_node_find_or_add_resource(&sim->node[1], "disk")->up = true;
+    advance_time(2000);
+    sim_node_find_or_add_resource(&sim->node[1], "fan")->up = false;
+    advance_time(30000);
+    assert_drill_refused("not ready for a move: server02: the fan turns");
+    sim_node_find_or_add_resource(&sim->node[1], "fan")->up = true;
+    advance_time(30000);
+    ck_assert_msg(request_drill() == BATON_OK, "%s", error.text);
+    assert_drill_refused("under way");
+    advance_time(2000);
+    assert_drill_refused("under way"); /* between the moves */
+    advance_time(20000);
+    assert_notice("[drilled]");
 }
 
 static void start_with_fence(const char *kind)
@@ -236,13 +237,14 @@ static void start_with_fence(const char *kind)
     attribute.value = kind;
     site.n_fences = 1;
     site.fence = &fence;
-    start();
-    pass(30000);
+    start_controller();
+    advance_time(30000);
 }
 
-static enum baton_err drill_fence(int node)
+static enum baton_err request_fence_drill(int node)
 {
-    return controller_command(controller, GROUP_CMD_FENCE_DRILL, node, false, "test", NULL, &error);
+    return controller_run_operator_command(
+        controller, GROUP_CMD_FENCE_DRILL, node, false, "test", NULL, &error);
 }
 
 TEST(a_fence_drill_warns_of_the_active_node_and_fences_no_other)
@@ -253,12 +255,12 @@ TEST(a_fence_drill_warns_of_the_active_node_and_fences_no_other)
     ck_assert_msg(
         controller_preview_fence_drill(controller, warning, &error) == BATON_OK, "%s", error.text);
     ck_assert_ptr_nonnull(strstr(warning, "the active node server01 will be SWITCHED OFF"));
-    ck_assert_int_eq(drill_fence(1), BATON_REFUSED);
+    ck_assert_int_eq(request_fence_drill(1), BATON_REFUSED);
     ck_assert_ptr_nonnull(strstr(error.text, "that is server01 now"));
-    sim_thing(&sim->node[1], "disk")->up = false;
-    pass(2000);
+    sim_node_find_or_add_resource(&sim->node[1], "disk")->up = false;
+    advance_time(2000);
     ck_assert_int_eq(controller_preview_fence_drill(controller, warning, &error), BATON_REFUSED);
-    ck_assert_int_eq(drill_fence(0), BATON_REFUSED);
+    ck_assert_int_eq(request_fence_drill(0), BATON_REFUSED);
     ck_assert_ptr_nonnull(strstr(error.text, "no standby is healthy"));
     ck_assert(sim->node[0].on);
 }
@@ -266,152 +268,159 @@ TEST(a_fence_drill_warns_of_the_active_node_and_fences_no_other)
 TEST(a_fence_drill_fails_if_the_node_never_boots)
 {
     start_with_fence("hook");
-    ck_assert_msg(drill_fence(0) == BATON_OK, "%s", error.text);
-    pass(1000000);
-    tells("was not moved back to server01: it has not reported a new boot ID");
-    ck_assert_int_eq(owner(), 1);
+    ck_assert_msg(request_fence_drill(0) == BATON_OK, "%s", error.text);
+    advance_time(1000000);
+    assert_notice("was not moved back to server01: that node has not reported a new boot ID");
+    ck_assert_int_eq(get_owner(), 1);
 }
 
-TEST(a_shadow_makes_none)
+TEST(shadow_mode_refuses_drills)
 {
-    shadow = shadow_new(sim_instance_world(sim, SIM_CONTROLLER));
-    start();
-    pass(30000);
-    refused("shadow");
+    shadow = shadow_new(sim_daemon_io_interface(sim, SIM_CONTROLLER));
+    start_controller();
+    advance_time(30000);
+    assert_drill_refused("shadow");
     ck_assert_int_eq(
-        controller_plan_drill(controller, wall_ms() + 60000, "test", NULL, &error), BATON_REFUSED);
+        controller_schedule_drill(controller, wall_ms() + 60000, "test", NULL, &error),
+        BATON_REFUSED);
 }
 
-TEST(what_can_not_go_back_stays_where_it_serves)
+TEST(service_stays_on_the_standby_if_the_move_back_is_impossible)
 {
-    start();
-    pass(30000);
-    ck_assert_int_eq(drill(), BATON_OK);
-    pass(1500);
-    sim_thing(&sim->node[0], "disk")->up = false;
-    pass(300000);
-    tells("[drill-failed] the service is on server02, and was not moved back to server01: it is "
-          "not healthy");
-    ck_assert_int_eq(owner(), 1);
-    ck_assert(!kept()->done);
+    start_controller();
+    advance_time(30000);
+    ck_assert_int_eq(request_drill(), BATON_OK);
+    advance_time(1500);
+    sim_node_find_or_add_resource(&sim->node[0], "disk")->up = false;
+    advance_time(300000);
+    assert_notice("[drill-failed] the service is on server02, and was not moved back to server01: "
+                  "that node is "
+                  "not healthy");
+    ck_assert_int_eq(get_owner(), 1);
+    ck_assert(!get_drill_history()->done);
 }
 
-TEST(a_pause_between_the_moves_keeps_it_there)
+TEST(pause_between_the_moves_leaves_the_service_on_the_standby)
 {
-    start();
-    pass(30000);
-    ck_assert_int_eq(drill(), BATON_OK);
-    pass(1500);
-    controller_command(controller, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "test", NULL, &error);
-    pass(1000);
-    tells("[drill-failed] the service is on server02, and was not moved back to server01: the "
-          "group was");
-    ck_assert_int_eq(owner(), 1);
+    start_controller();
+    advance_time(30000);
+    ck_assert_int_eq(request_drill(), BATON_OK);
+    advance_time(1500);
+    controller_run_operator_command(
+        controller, GROUP_CMD_PAUSE, GROUP_NOBODY, false, "test", NULL, &error);
+    advance_time(1000);
+    assert_notice(
+        "[drill-failed] the service is on server02, and was not moved back to server01: the "
+        "group was");
+    ck_assert_int_eq(get_owner(), 1);
 }
 
-TEST(a_veto_ends_it_before_anything_moves)
+TEST(veto_ends_the_drill_before_anything_moves)
 {
     sim->veto = true;
-    start();
-    pass(30000);
-    ck_assert_int_eq(drill(), BATON_OK);
-    pass(10000);
-    tells("[drill-failed] move to server02 cancelled: ");
-    ck_assert_int_eq(owner(), 0);
+    start_controller();
+    advance_time(30000);
+    ck_assert_int_eq(request_drill(), BATON_OK);
+    advance_time(10000);
+    assert_notice("[drill-failed] move to server02 cancelled: ");
+    ck_assert_int_eq(get_owner(), 0);
 }
 
-/* ---- Planned --------------------------------------------------------------------------------- */
+/* ---- Scheduled drills ------------------------------------------------------------------------ */
 
-static void plan(int64_t in_ms)
+static void schedule_drill(int64_t in_ms)
 {
     ck_assert_msg(
-        controller_plan_drill(controller, wall_ms() + in_ms, "test", "monthly", &error) == BATON_OK,
+        controller_schedule_drill(controller, wall_ms() + in_ms, "test", "monthly", &error) ==
+            BATON_OK,
         "%s", error.text);
 }
 
-TEST(one_that_is_planned_is_made_at_its_time)
+TEST(scheduled_drill_runs_at_its_time)
 {
-    start();
-    pass(30000);
-    plan(7200000);
+    start_controller();
+    advance_time(30000);
+    schedule_drill(7200000);
     ck_assert_int_eq(
-        controller_plan_drill(controller, wall_ms() + 1000000, "test", NULL, &error),
+        controller_schedule_drill(controller, wall_ms() + 1000000, "test", NULL, &error),
         BATON_REFUSED);
-    pass(7190000);
-    ck_assert_int_eq(owner(), 0);
-    ck_assert_int_ne(kept()->at_ms, 0);
-    pass(12000);
-    ck_assert_int_eq(owner(), 1);
-    pass(20000);
-    tells("[drilled]");
-    ck_assert_int_eq(kept()->at_ms, 0);
+    advance_time(7190000);
+    ck_assert_int_eq(get_owner(), 0);
+    ck_assert_int_ne(get_drill_history()->at_ms, 0);
+    advance_time(12000);
+    ck_assert_int_eq(get_owner(), 1);
+    advance_time(20000);
+    assert_notice("[drilled]");
+    ck_assert_int_eq(get_drill_history()->at_ms, 0);
 }
 
-TEST(a_restart_does_not_forget_it)
+TEST(scheduled_drill_survives_a_restart)
 {
-    start();
-    pass(30000);
-    plan(600000);
-    pass(1000);
-    stop();
-    pass(60000);
-    start();
-    ck_assert_str_eq(kept()->why, "by test: monthly");
-    pass(560000);
-    tells("[drilled]");
-    stop();
-    start();
-    ck_assert(kept()->done && kept()->last_ms > 0 && kept()->outage_ms[0] > 0);
+    start_controller();
+    advance_time(30000);
+    schedule_drill(600000);
+    advance_time(1000);
+    kill_controller();
+    advance_time(60000);
+    start_controller();
+    ck_assert_str_eq(get_drill_history()->why, "by test: monthly");
+    advance_time(560000);
+    assert_notice("[drilled]");
+    kill_controller();
+    start_controller();
+    ck_assert(
+        get_drill_history()->done && get_drill_history()->last_ms > 0 &&
+        get_drill_history()->outage_ms[0] > 0);
 }
 
-TEST(one_that_was_missed_is_not_made_later)
+TEST(missed_drill_is_not_run_later)
 {
-    start();
-    pass(30000);
-    plan(60000);
-    pass(1000);
-    stop();
-    pass(600000);
-    start();
-    pass(30000);
-    tells("[drill-failed] not made: batond did not run at ");
-    ck_assert_int_eq(owner(), 0);
-    ck_assert_int_eq(kept()->at_ms, 0);
+    start_controller();
+    advance_time(30000);
+    schedule_drill(60000);
+    advance_time(1000);
+    kill_controller();
+    advance_time(600000);
+    start_controller();
+    advance_time(30000);
+    assert_notice("[drill-failed] drill not started: batond was not running at the planned time, ");
+    ck_assert_int_eq(get_owner(), 0);
+    ck_assert_int_eq(get_drill_history()->at_ms, 0);
 }
 
-TEST(one_that_is_refused_at_its_time_says_why)
+TEST(refused_scheduled_drill_reports_the_reason)
 {
-    start();
-    pass(30000);
-    plan(60000);
-    sim_thing(&sim->node[1], "disk")->up = false;
-    pass(90000);
-    tells("[drill-failed] not made: no standby is healthy");
+    start_controller();
+    advance_time(30000);
+    schedule_drill(60000);
+    sim_node_find_or_add_resource(&sim->node[1], "disk")->up = false;
+    advance_time(90000);
+    assert_notice("[drill-failed] drill not started: no standby is healthy");
 }
 
-TEST(one_that_is_taken_back_is_not_made)
+TEST(cancelled_drill_is_not_run)
 {
-    start();
-    pass(30000);
+    start_controller();
+    advance_time(30000);
     ck_assert_int_eq(controller_cancel_drill(controller, "test", NULL, &error), BATON_REFUSED);
-    plan(60000);
+    schedule_drill(60000);
     ck_assert_int_eq(controller_cancel_drill(controller, "test", NULL, &error), BATON_OK);
-    pass(120000);
-    ck_assert_str_eq(story, "");
-    ck_assert_int_eq(owner(), 0);
+    advance_time(120000);
+    ck_assert_str_eq(notices, "");
+    ck_assert_int_eq(get_owner(), 0);
     ck_assert_int_eq(
-        controller_plan_drill(controller, wall_ms() - 1, "test", NULL, &error), BATON_INVALID);
+        controller_schedule_drill(controller, wall_ms() - 1, "test", NULL, &error), BATON_INVALID);
 }
 
-TEST(one_that_a_restart_cut_off_is_not_gone_on_with)
+TEST(drill_interrupted_by_a_restart_is_not_resumed)
 {
-    start();
-    pass(30000);
-    ck_assert_int_eq(drill(), BATON_OK);
-    pass(2000);
-    stop();
-    start();
-    pass(30000);
-    tells("[drill-failed] batond ended while it was under way; server02 has the baton");
-    ck_assert_int_eq(owner(), 1);
+    start_controller();
+    advance_time(30000);
+    ck_assert_int_eq(request_drill(), BATON_OK);
+    advance_time(2000);
+    kill_controller();
+    start_controller();
+    advance_time(30000);
+    assert_notice("[drill-failed] batond ended during the drill; the active node is server02");
+    ck_assert_int_eq(get_owner(), 1);
 }

@@ -1,5 +1,5 @@
-/* Nothing grows while nothing happens: a group that is left alone, in whatever state, makes no
- * revision in the store, no record in the journal and no line in the log. In virtual time. */
+/* Tests that an idle group, in any state, creates no revisions in the store, no journal records and
+ * no log lines. The tests run in virtual time. */
 #include "check/simulation.h"
 #include "unit.h"
 
@@ -54,7 +54,7 @@ static struct simulation *stage;
 static struct scenario *scenario;
 static struct run *run;
 
-/* `policy`: NULL, or the text to use instead of the configuration's. */
+/* Starts a simulation. If `policy` is not NULL, that text replaces the configured policy. */
 static void start_run(const char *config, const char *policy, const char *state)
 {
     struct run_setup setup = {.seed = 1, .quiet = true};
@@ -62,7 +62,9 @@ static void start_run(const char *config, const char *policy, const char *state)
     char text[512];
 
     snprintf(text, sizeof text, SOURCE_DIR "/tests/scenario/config/%s.xml", config);
-    ck_assert_msg(simulation_open(text, NULL, NULL, &stage, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(
+        simulation_load_from_config(text, NULL, NULL, &stage, &error) == BATON_OK, "%s",
+        error.text);
     if (policy != NULL) {
         free(stage->policy_text);
         stage->policy_text = strdup(policy);
@@ -73,7 +75,7 @@ static void start_run(const char *config, const char *policy, const char *state)
     ck_assert_msg(
         scenario_read("idle.lua", text, strlen(text), &stage->site, &scenario, &error) == BATON_OK,
         "%s", error.text);
-    simulation_setup(stage, &setup);
+    simulation_fill_run_setup(stage, &setup);
     setup.scenario = scenario;
     ck_assert_msg(run_new(&setup, &run, &error) == BATON_OK, "%s", error.text);
 }
@@ -82,12 +84,12 @@ static void tear_down(void)
 {
     run_free(run);
     scenario_free(scenario);
-    simulation_close(stage);
+    simulation_free(stage);
 }
 
 static void assert_idle_from(int64_t from_ms)
 {
-    struct sim *sim = run_sim(run);
+    struct sim *sim = run_get_simulator(run);
     int64_t revision, records;
 
     run_until(run, from_ms);
@@ -105,13 +107,13 @@ static void assert_idle_from(int64_t from_ms)
 
 FIXTURE(.tear_down = tear_down)
 
-TEST_EACH(nothing_grows, N_CONFIGS *N_STATES)
+TEST_EACH(idle_group_writes_nothing, N_CONFIGS *N_STATES)
 {
     start_run(configs[_i / N_STATES], NULL, states[_i % N_STATES]);
     assert_idle_from(SETTLED_MS);
 }
 
-/* Its probe fails on server02 once a second; `n` counts the failures. */
+/* A policy whose probe fails on server02 once a second. `n` counts the runs of the probe. */
 #define FAILS_WITH(reason)                                                                         \
     "local n = 0\n"                                                                                \
     "return policy {\n"                                                                            \
@@ -128,8 +130,8 @@ TEST(a_new_reason_is_published_and_a_new_number_is_not)
         "peers-two", FAILS_WITH("(n < 100 and 'refused after ' or 'timed out after ') .. n / 4"),
         "");
     assert_idle_from(110000);
-    ck_assert_ptr_nonnull(
-        strstr(controller_group(run_controller_at(run, 0))->node[1].health_why, "timed out"));
+    ck_assert_ptr_nonnull(strstr(
+        controller_group(run_get_daemon_controller(run, 0))->node[1].health_why, "timed out"));
 }
 
 TEST(a_reason_that_never_stops_changing_is_published_a_few_times)

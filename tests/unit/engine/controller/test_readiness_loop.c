@@ -1,4 +1,5 @@
-/* Readiness all the time: when checks are made, what is believed, and what is told of it. */
+/* Tests the controller's periodic readiness checks: their schedule, the confirmation of changed
+ * results, and the notices. */
 #include "engine/controller/controller.h"
 #include "fixtures/simulated/modules.h"
 #include "sim/world/sim.h"
@@ -11,12 +12,12 @@
 #define EVERY_MS 60000
 
 static const char policy_lua[] =
-    "local service = require('resource').new { kind = 'test', name = 'service', thing = "
+    "local service = require('resource').new { kind = 'test', name = 'service', sim_name = "
     "'service',\n"
     "    start = { 'start' }, stop = { 'stop' }, status = { 'status' },\n"
     "    before_stop = function() sleep(30) end }\n"
     "local function asks(thing) return function(node)\n"
-    "  return node:exec { command = { 'ask', thing }, asks = thing .. '.up' } end end\n"
+    "  return node:exec { command = { 'ask', thing }, query = thing .. '.up' } end end\n"
     "return policy { defaults = false, resources = { service }, settle = 1,\n"
     "  checks = { check { name = 'disk', title = 'the disk is there', run = asks 'disk', advice = "
     "'plug it in' },\n"
@@ -25,11 +26,11 @@ static const char policy_lua[] =
 static struct sim *sim;
 static struct controller *controller;
 static struct site site;
-static char story[8192];
-static int facts; /* times that a fact was asked for */
+static char notices[8192];
+static int facts; /* number of calls of on_fact */
 static bool unexplored;
 
-static struct policy *load(void)
+static struct policy *load_policy(void)
 {
     struct policy_source source = {
         .file = "test.lua",
@@ -40,36 +41,38 @@ static struct policy *load(void)
     struct policy *policy = NULL;
     struct baton_error error = {0};
 
-    policy_new(&source, &site, NULL, sim_instance_world(sim, SIM_CONTROLLER), &policy, &error);
+    policy_new(&source, &site, NULL, sim_daemon_io_interface(sim, SIM_CONTROLLER), &policy, &error);
     ck_assert_msg(policy != NULL, "%s", error.text);
     return policy;
 }
 
-static void on_news(void *arg, const struct controller *from, const struct group_record *news)
+static void on_record(void *arg, const struct controller *from, const struct group_record *record)
 {
-    size_t used = strlen(story);
+    size_t used = strlen(notices);
 
     (void)arg;
-    if (group_record_is_notice(news) &&
-        (news->notice == GROUP_NOTICE_READY || news->notice == GROUP_NOTICE_UNREADY)) {
+    if (group_record_is_notice(record) &&
+        (record->notice == GROUP_NOTICE_READY || record->notice == GROUP_NOTICE_UNREADY)) {
         snprintf(
-            story + used, sizeof story - used, "[%s] %s: %s\n", group_notice_name(news->notice),
-            news->node == GROUP_NOBODY ? "-" : group_node_name(controller_group(from), news->node),
-            news->text);
+            notices + used, sizeof notices - used, "[%s] %s: %s\n",
+            group_notice_name(record->notice),
+            record->node == GROUP_NOBODY ? "-"
+                                         : group_node_name(controller_group(from), record->node),
+            record->text);
     }
 }
 
-static void on_fact(void *arg, enum readiness_fact fact, struct readiness_word *word)
+static void on_fact(void *arg, enum readiness_fact fact, struct readiness_fact_result *result)
 {
     (void)arg;
     facts++;
-    word->outcome = fact == READINESS_EXPLORED && unexplored ? GROUP_FAIL : GROUP_OK;
-    snprintf(word->detail, sizeof word->detail, "fine");
+    result->outcome = fact == READINESS_EXPLORED && unexplored ? GROUP_FAIL : GROUP_OK;
+    snprintf(result->detail, sizeof result->detail, "fine");
 }
 
-static struct sim_thing *thing(int node, const char *name)
+static struct sim_resource *get_sim_resource(int node, const char *name)
 {
-    return sim_thing(&sim->node[node], name);
+    return sim_node_find_or_add_resource(&sim->node[node], name);
 }
 
 static void set_up(void)
@@ -77,32 +80,32 @@ static void set_up(void)
     sim = sim_new(1);
     sim_add_node(sim, "server01", "10.9.0.1");
     sim_add_node(sim, "server02", "10.9.0.2");
-    sim_moves_with_baton(sim, "service");
-    sim_serves_at_start(sim, 0);
+    sim_add_movable_resource(sim, "service");
+    sim_set_initially_active(sim, 0);
     memset(&site, 0, sizeof site);
     site.group = "mail";
     site.n_nodes = 2;
     site.node[0] = (struct site_node){"server01", "10.9.0.1", "ssh", 1, NULL, 0, 0};
     site.node[1] = (struct site_node){"server02", "10.9.0.2", "ssh", 2, NULL, 0, 0};
-    story[0] = '\0';
+    notices[0] = '\0';
     facts = 0;
     unexplored = false;
 }
 
-static void start(int64_t every_ms)
+static void start_controller(int64_t every_ms)
 {
     struct controller_setup setup = {
 
-        .world = sim_instance_world(sim, SIM_CONTROLLER),
+        .world = sim_daemon_io_interface(sim, SIM_CONTROLLER),
         .memory = {.owner = GROUP_NOBODY},
         .ready_every_ms = every_ms,
-        .drilled_ms = sim_instance_world(sim, SIM_CONTROLLER)
-                          ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER)),
+        .drilled_ms = sim_daemon_io_interface(sim, SIM_CONTROLLER)
+                          ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)),
         .fact = on_fact,
-        .news = on_news,
+        .on_record = on_record,
     };
 
-    setup.policy = load();
+    setup.policy = load_policy();
     controller = controller_new(&setup);
 }
 
@@ -114,185 +117,198 @@ static void tear_down(void)
     sim_free(sim);
 }
 
-static void pass(int64_t ms)
+static void advance_time(int64_t ms)
 {
     sim_run(sim, sim->now_ms + ms);
 }
 
-static void tells(const char *wanted)
+static void assert_notices(const char *wanted)
 {
-    ck_assert_msg(strcmp(story, wanted) == 0, "told was:\n%sand not:\n%s", story, wanted);
-    story[0] = '\0';
+    ck_assert_msg(
+        strcmp(notices, wanted) == 0, "the notices are:\n%sbut should be:\n%s", notices, wanted);
+    notices[0] = '\0';
 }
 
-static struct readiness_sum sum(void)
+static struct readiness_summary get_summary(void)
 {
-    return readiness_sum(controller_readiness(controller));
+    return readiness_summary(controller_get_readiness_checks(controller));
 }
-
-/* ------------------------------------------------------------------------------------------- */
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(none_where_none_is_wanted)
+TEST(period_of_zero_disables_the_checks)
 {
-    start(0);
-    pass(120000);
-    ck_assert_ptr_null(controller_readiness(controller));
+    start_controller(0);
+    advance_time(120000);
+    ck_assert_ptr_null(controller_get_readiness_checks(controller));
     ck_assert_int_eq(facts, 0);
 }
 
-TEST(each_is_made_soon_after_the_start)
+TEST(each_check_runs_soon_after_the_start)
 {
-    start(EVERY_MS);
-    pass(4900);
-    ck_assert_int_eq(sum().asked, 0);
-    pass(10000);
-    ck_assert_int_eq(sum().count, 7);
-    ck_assert_int_eq(sum().ok, 7);
-    tells(""); /* that all is well at the start is no news */
+    start_controller(EVERY_MS);
+    advance_time(4900);
+    ck_assert_int_eq(get_summary().asked, 0);
+    advance_time(10000);
+    ck_assert_int_eq(get_summary().count, 7);
+    ck_assert_int_eq(get_summary().ok, 7);
+    assert_notices(""); /* readiness at start-up causes no notice */
 }
 
-TEST(and_then_within_the_time_that_is_set)
+TEST(each_check_repeats_within_the_period)
 {
     int64_t first_ms;
 
-    start(EVERY_MS);
-    pass(15000);
-    first_ms = readiness_item(controller_readiness(controller), 3)->at_ms;
+    start_controller(EVERY_MS);
+    advance_time(15000);
+    first_ms = readiness_get_check_result(controller_get_readiness_checks(controller), 3)->at_ms;
     facts = 0;
-    pass(EVERY_MS);
-    ck_assert_int_gt(readiness_item(controller_readiness(controller), 3)->at_ms, first_ms);
-    ck_assert_int_eq(facts, 2); /* once each; the drill is the controller's own */
+    advance_time(EVERY_MS);
+    ck_assert_int_gt(
+        readiness_get_check_result(controller_get_readiness_checks(controller), 3)->at_ms,
+        first_ms);
+    ck_assert_int_eq(facts, 2); /* one call per fact; the controller itself checks the drill */
 }
 
-TEST(what_is_not_so_at_the_start_is_told_once)
+TEST(failure_at_the_start_is_reported_once)
 {
-    thing(1, "disk")->up = false;
-    thing(1, "fan")->up = false;
-    start(EVERY_MS);
-    pass(15000);
-    tells("[unready] server02: check \"the disk is there\" failed: disk.up: no; 5 of 7 passed\n");
-    pass(EVERY_MS * 3);
-    tells("");
+    get_sim_resource(1, "disk")->up = false;
+    get_sim_resource(1, "fan")->up = false;
+    start_controller(EVERY_MS);
+    advance_time(15000);
+    assert_notices(
+        "[unready] server02: check \"the disk is there\" failed: disk.up: no; 5 of 7 passed\n");
+    advance_time(EVERY_MS * 3);
+    assert_notices("");
 }
 
-TEST(what_changes_is_told_when_it_was_seen_twice)
+TEST(change_is_reported_after_it_was_seen_twice)
 {
-    start(EVERY_MS);
-    pass(15000);
-    thing(1, "disk")->up = false;
-    pass(EVERY_MS + 20000);
-    tells("[unready] server02: check \"the disk is there\" failed: disk.up: no; 6 of 7 passed\n");
-    thing(0, "fan")->up = false;
-    pass(EVERY_MS + 20000);
-    tells("[unready] server01: check \"the fan turns\" failed: fan.up: no; 5 of 7 passed\n");
-    thing(1, "disk")->up = true;
-    pass(EVERY_MS + 20000);
-    tells(""); /* one is left */
-    thing(0, "fan")->up = true;
-    pass(EVERY_MS + 20000);
-    tells("[ready] server01: ready: all 7 checks passed\n");
+    start_controller(EVERY_MS);
+    advance_time(15000);
+    get_sim_resource(1, "disk")->up = false;
+    advance_time(EVERY_MS + 20000);
+    assert_notices(
+        "[unready] server02: check \"the disk is there\" failed: disk.up: no; 6 of 7 passed\n");
+    get_sim_resource(0, "fan")->up = false;
+    advance_time(EVERY_MS + 20000);
+    assert_notices(
+        "[unready] server01: check \"the fan turns\" failed: fan.up: no; 5 of 7 passed\n");
+    get_sim_resource(1, "disk")->up = true;
+    advance_time(EVERY_MS + 20000);
+    assert_notices(""); /* one check still fails */
+    get_sim_resource(0, "fan")->up = true;
+    advance_time(EVERY_MS + 20000);
+    assert_notices("[ready] server01: ready: all 7 checks passed\n");
 }
 
-static void strike(enum sim_fault_kind kind)
+static void inject_fault(enum sim_fault_kind kind)
 {
     struct sim_fault fault = {.kind = kind, .place = SIM_NODE + 1, .other = SIM_NOWHERE};
     struct baton_error error;
 
-    ck_assert_msg(sim_inject(sim, &fault, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(sim_inject_fault(sim, &fault, &error) == BATON_OK, "%s", error.text);
 }
 
-TEST(what_failed_while_a_server_was_away_is_checked_when_it_is_back)
+TEST(failed_checks_are_repeated_when_the_server_is_back)
 {
-    start(EVERY_MS * 10);
-    pass(15000);
-    strike(SIM_CRASH);
-    for (int i = 0; i < 1000 && sum().ok > 5; i++) {
-        pass(1000);
+    start_controller(EVERY_MS * 10);
+    advance_time(15000);
+    inject_fault(SIM_CRASH);
+    for (int i = 0; i < 1000 && get_summary().ok > 5; i++) {
+        advance_time(1000);
     }
-    pass(30000);
-    ck_assert_int_eq(sum().ok, 5);
-    strike(SIM_RECOVER);
-    pass(40000);
-    ck_assert_int_eq(sum().ok, 7);
+    advance_time(30000);
+    ck_assert_int_eq(get_summary().ok, 5);
+    inject_fault(SIM_RECOVER);
+    advance_time(40000);
+    ck_assert_int_eq(get_summary().ok, 7);
 }
 
-TEST(a_blink_is_not_believed)
+TEST(transient_failure_is_not_reported)
 {
     int i;
 
-    start(EVERY_MS);
-    pass(15000);
-    thing(1, "disk")->up = false;
-    for (i = 0; i < 1000 && sum().fail == 0; i++) {
-        pass(100);
+    start_controller(EVERY_MS);
+    advance_time(15000);
+    get_sim_resource(1, "disk")->up = false;
+    for (i = 0; i < 1000 && get_summary().fail == 0; i++) {
+        advance_time(100);
     }
-    ck_assert_int_eq(sum().fail, 1);
-    thing(1, "disk")->up = true;
-    pass(EVERY_MS * 2);
-    ck_assert_int_eq(sum().fail, 0);
-    tells("");
+    ck_assert_int_eq(get_summary().fail, 1);
+    get_sim_resource(1, "disk")->up = true;
+    advance_time(EVERY_MS * 2);
+    ck_assert_int_eq(get_summary().fail, 0);
+    assert_notices("");
 }
 
-TEST(what_is_explored_now_is_seen_long_before_its_turn)
+TEST(new_explore_result_is_noticed_before_the_period_ends)
 {
     unexplored = true;
-    start(EVERY_MS * 10);
-    pass(15000);
-    tells("[unready] -: check \"the policy was explored as it is now\" failed: fine; 6 of 7 "
-          "passed\n");
+    start_controller(EVERY_MS * 10);
+    advance_time(15000);
+    assert_notices("[unready] -: check \"the current policy was tested with baton explore\" "
+                   "failed: fine; 6 of 7 "
+                   "passed\n");
     unexplored = false;
-    pass(16000);
-    tells("[ready] -: ready: all 7 checks passed\n");
+    advance_time(16000);
+    assert_notices("[ready] -: ready: all 7 checks passed\n");
 }
 
-TEST(a_move_has_the_nodes_for_itself_and_is_a_drill)
+TEST(move_suspends_the_checks_and_counts_as_a_drill)
 {
     struct baton_error error;
     int64_t at_ms;
     int i;
 
-    start(EVERY_MS);
-    pass(15000);
+    start_controller(EVERY_MS);
+    advance_time(15000);
     ck_assert_int_eq(
-        controller_command(controller, GROUP_CMD_FAILOVER, 1, false, "test", NULL, &error),
+        controller_run_operator_command(
+            controller, GROUP_CMD_FAILOVER, 1, false, "test", NULL, &error),
         BATON_OK);
-    pass(200); /* what was being asked ends */
+    advance_time(200); /* lets running checks finish */
     at_ms = sim->now_ms;
-    pass(25000);
+    advance_time(25000);
     ck_assert_int_eq(controller_group(controller)->owner, 0);
     for (i = 0; i < 7; i++) {
-        ck_assert_int_le(readiness_item(controller_readiness(controller), i)->at_ms, at_ms);
+        ck_assert_int_le(
+            readiness_get_check_result(controller_get_readiness_checks(controller), i)->at_ms,
+            at_ms);
     }
-    pass(20000);
+    advance_time(20000);
     ck_assert_int_eq(controller_group(controller)->owner, 1);
-    ck_assert_int_ge(readiness_item(controller_readiness(controller), 6)->at_ms, at_ms);
-    ck_assert_str_eq(readiness_item(controller_readiness(controller), 6)->name, "drill");
-    ck_assert_str_eq(readiness_item(controller_readiness(controller), 6)->detail, "0 h ago");
+    ck_assert_int_ge(
+        readiness_get_check_result(controller_get_readiness_checks(controller), 6)->at_ms, at_ms);
+    ck_assert_str_eq(
+        readiness_get_check_result(controller_get_readiness_checks(controller), 6)->name, "drill");
+    ck_assert_str_eq(
+        readiness_get_check_result(controller_get_readiness_checks(controller), 6)->detail,
+        "0 h ago");
 }
 
-TEST(a_reload_begins_anew)
+TEST(reload_restarts_the_checks)
 {
     struct baton_error error = {0};
 
-    start(EVERY_MS);
-    pass(15000);
-    ck_assert_msg(controller_reload(controller, load(), &error) == BATON_OK, "%s", error.text);
-    ck_assert_int_eq(sum().asked, 0);
-    pass(15000);
-    ck_assert_int_eq(sum().ok, 7);
-    controller_ready_every(controller, 0);
-    ck_assert_ptr_null(controller_readiness(controller));
-    controller_ready_every(controller, EVERY_MS);
-    pass(15000);
-    ck_assert_int_eq(sum().ok, 7);
+    start_controller(EVERY_MS);
+    advance_time(15000);
+    ck_assert_msg(
+        controller_reload(controller, load_policy(), &error) == BATON_OK, "%s", error.text);
+    ck_assert_int_eq(get_summary().asked, 0);
+    advance_time(15000);
+    ck_assert_int_eq(get_summary().ok, 7);
+    controller_set_readiness_period(controller, 0);
+    ck_assert_ptr_null(controller_get_readiness_checks(controller));
+    controller_set_readiness_period(controller, EVERY_MS);
+    advance_time(15000);
+    ck_assert_int_eq(get_summary().ok, 7);
 }
 
-TEST(ends_in_the_middle)
+TEST(controller_can_be_freed_in_the_middle_of_a_round)
 {
-    start(EVERY_MS);
-    pass(6100);
-    ck_assert_int_gt(sum().asked, 0);
-    ck_assert_int_lt(sum().asked, 7);
+    start_controller(EVERY_MS);
+    advance_time(6100);
+    ck_assert_int_gt(get_summary().asked, 0);
+    ck_assert_int_lt(get_summary().asked, 7);
 }

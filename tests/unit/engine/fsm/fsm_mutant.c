@@ -1,9 +1,9 @@
-/* Linked into a program of tests: changes one row of the machine's table before they run.
+/* Mutation testing: linked into a test program, this file changes one row of the state machine's
+ * table before the tests run.
  *
- * FSM_MUTANT=N says which change; N counts through the rows, and for each through: the row is gone;
- * it leads elsewhere; a fact that it needs, or that bars it, counts no more. What was changed is
- * printed first. Ends with GONE where there is no such change.
- */
+ * FSM_MUTANT=N selects the mutation. For each row in turn these are: remove the row, change its
+ * target state, and drop one of its required or barring facts. The mutation is printed first. The
+ * program exits with NO_SUCH_MUTANT if N is out of range. */
 #include "engine/fsm/fsm.h"
 
 #include <stdint.h>
@@ -12,10 +12,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define GONE    100
-#define FORGETS (2 + 2 * FSM_FACTS) /* changes of one row, if it had all facts */
+#define NO_SUCH_MUTANT    100
+#define MUTATIONS_PER_ROW (2 + 2 * FSM_FACTS) /* upper bound */
 
-/* In the place of Check's function: the first test that notices is enough. */
+/* Replaces Check's failure handler to exit at the first failed assertion. */
 void __wrap__ck_assert_failed(void);
 
 void __wrap__ck_assert_failed(void)
@@ -23,28 +23,28 @@ void __wrap__ck_assert_failed(void)
     _exit(EXIT_FAILURE);
 }
 
-static struct fsm_row *writable(const struct fsm_row *row)
+static struct fsm_row *make_row_writable(const struct fsm_row *row)
 {
     uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE), at = (uintptr_t)row;
     uintptr_t from = at / page * page, to = (at + sizeof *row + page - 1) / page * page;
 
     if (mprotect((void *)from, to - from, PROT_READ | PROT_WRITE) != 0) {
-        perror("the machine's table can't be changed");
-        exit(GONE + 1);
+        perror("can't make the state machine's table writable");
+        exit(NO_SUCH_MUTANT + 1);
     }
     return (struct fsm_row *)at;
 }
 
-/* Is there a change `how` of this row? */
-static int exists(const struct fsm_row *row, unsigned how)
+/* Returns non-zero if mutation number `how` applies to this row. */
+static int has_mutation(const struct fsm_row *row, unsigned how)
 {
     return how < 2 || (how < 2 + FSM_FACTS ? (row->needs >> (how - 2)) & 1
-                                           : (row->bars >> (how - 2 - FSM_FACTS)) & 1);
+                                           : (row->excludes >> (how - 2 - FSM_FACTS)) & 1);
 }
 
-static void change(const struct fsm_row *was, unsigned how)
+static void mutate_row(const struct fsm_row *was, unsigned how)
 {
-    struct fsm_row *row = writable(was);
+    struct fsm_row *row = make_row_writable(was);
 
     printf("row %d ", row->id);
     if (how == 0) {
@@ -56,29 +56,29 @@ static void change(const struct fsm_row *was, unsigned how)
     } else {
         unsigned bit = 1u << (how - 2) % FSM_FACTS;
 
-        *(how < 2 + FSM_FACTS ? &row->needs : &row->bars) &= ~bit;
+        *(how < 2 + FSM_FACTS ? &row->needs : &row->excludes) &= ~bit;
         printf(
             "%s \"%s\"\n", how < 2 + FSM_FACTS ? "needs no more" : "is not barred by",
-            fsm_fact_name((enum fsm_fact)bit));
+            fsm_describe_condition((enum fsm_fact)bit));
     }
     fflush(stdout);
 }
 
-__attribute__((constructor)) static void mutate(void)
+__attribute__((constructor)) static void apply_selected_mutation(void)
 {
     const char *wanted = getenv("FSM_MUTANT");
     const struct fsm_row *rows;
     size_t count, i;
     long n = wanted != NULL ? strtol(wanted, NULL, 10) : -1;
 
-    rows = fsm_rows(&count);
-    for (i = 0; n >= 0 && i < count * FORGETS; i++) {
-        if (exists(&rows[i / FORGETS], i % FORGETS) && n-- == 0) {
-            change(&rows[i / FORGETS], i % FORGETS);
+    rows = fsm_transition_table(&count);
+    for (i = 0; n >= 0 && i < count * MUTATIONS_PER_ROW; i++) {
+        if (has_mutation(&rows[i / MUTATIONS_PER_ROW], i % MUTATIONS_PER_ROW) && n-- == 0) {
+            mutate_row(&rows[i / MUTATIONS_PER_ROW], i % MUTATIONS_PER_ROW);
             return;
         }
     }
     if (wanted != NULL) {
-        exit(GONE);
+        exit(NO_SUCH_MUTANT);
     }
 }

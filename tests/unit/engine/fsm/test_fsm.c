@@ -1,4 +1,4 @@
-/* The machine's table: what it allows, what it refuses, what it prints. */
+/* Tests the node state machine: its allowed and refused transitions, and its printed forms. */
 #include "engine/fsm/fsm.h"
 #include "unit.h"
 
@@ -15,7 +15,7 @@ TEST(one_row_at_most_for_each_state_event_and_facts)
     int state, event;
     unsigned facts;
 
-    rows = fsm_rows(&count);
+    rows = fsm_transition_table(&count);
     for (state = 0; state < FSM_STATES; state++) {
         for (event = 0; event < FSM_EVENTS; event++) {
             for (facts = 0; facts < FACTS_ALL; facts++) {
@@ -24,7 +24,7 @@ TEST(one_row_at_most_for_each_state_event_and_facts)
                 for (i = 0; i < count; i++) {
                     matches += (rows[i].from & FSM_BIT(state)) != 0 && (int)rows[i].on == event &&
                                (facts & rows[i].needs) == rows[i].needs &&
-                               (facts & rows[i].bars) == 0;
+                               (facts & rows[i].excludes) == 0;
                 }
                 ck_assert_msg(
                     matches <= 1, "%d rows for %s on %s under facts %#x", matches,
@@ -39,11 +39,12 @@ TEST(rows_are_numbered_in_rising_order_and_say_why)
     const struct fsm_row *rows;
     size_t count, i;
 
-    rows = fsm_rows(&count);
+    rows = fsm_transition_table(&count);
     for (i = 0; i < count; i++) {
         ck_assert(i == 0 || rows[i].id > rows[i - 1].id);
         ck_assert(strlen(rows[i].why) > 10);
-        ck_assert_msg((rows[i].needs & rows[i].bars) == 0, "row %d can never be taken", rows[i].id);
+        ck_assert_msg(
+            (rows[i].needs & rows[i].excludes) == 0, "row %d can never be taken", rows[i].id);
     }
 }
 
@@ -53,7 +54,7 @@ TEST(every_state_is_reached_from_unknown)
     unsigned reached = FSM_BIT(FSM_UNKNOWN), before = 0;
     size_t count, i;
 
-    rows = fsm_rows(&count);
+    rows = fsm_transition_table(&count);
     while (reached != before) {
         before = reached;
         for (i = 0; i < count; i++) {
@@ -63,23 +64,23 @@ TEST(every_state_is_reached_from_unknown)
     ck_assert_uint_eq(reached, (1u << FSM_STATES) - 1);
 }
 
-TEST(no_way_to_serve_without_the_baton)
+TEST(node_is_never_active_without_ownership)
 {
     const struct fsm_row *rows;
     size_t count, i;
 
-    rows = fsm_rows(&count);
+    rows = fsm_transition_table(&count);
     for (i = 0; i < count; i++) {
         ck_assert_msg(
             rows[i].to != FSM_ACTIVE || (rows[i].needs & FSM_OWNS_GROUP) != 0,
-            "row %d makes a node Active without the baton", rows[i].id);
+            "row %d makes a node Active without ownership", rows[i].id);
         ck_assert_msg(
             rows[i].to != FSM_STANDBY || (rows[i].needs & FSM_OWNS_GROUP) == 0,
             "row %d makes an active node Standby", rows[i].id);
     }
 }
 
-/* In the order of their bits. */
+/* Short names of the facts, in bit order. */
 static const char *const facts_short[FSM_FACTS] = {"owns-group", "idle",      "owner-gone",
                                                    "preferred",  "reachable", "out",
                                                    "verified",   "forced",    "back"};
@@ -96,8 +97,8 @@ static size_t add_facts(char *text, size_t size, size_t used, char sign, unsigne
     return used;
 }
 
-/* The edges of the machine, with the facts that must (+) and must not (-) be. Whoever changes the
- * table changes this list on purpose. */
+/* The expected transitions, with their required (+) and barring (-) facts. A change to the table
+ * must be repeated here deliberately. */
 static const char golden[] = "10 Unknown healthy Standby -owns-group\n"
                              "12 Unknown unhealthy Degraded -owns-group\n"
                              "14 Unknown adopted Active +owns-group +verified\n"
@@ -128,14 +129,14 @@ static const char golden[] = "10 Unknown healthy Standby -owns-group\n"
                              "70 Active forgotten Unknown +idle\n"
                              "70 Degraded forgotten Unknown +idle\n";
 
-TEST(the_table_is_the_one_that_was_agreed)
+TEST(table_matches_the_golden_list)
 {
     char text[8192] = "";
     const struct fsm_row *rows;
     size_t count, i, used = 0;
     int state;
 
-    rows = fsm_rows(&count);
+    rows = fsm_transition_table(&count);
     for (i = 0; i < count; i++) {
         for (state = 0; state < FSM_STATES; state++) {
             if ((rows[i].from & FSM_BIT(state)) != 0) {
@@ -143,7 +144,7 @@ TEST(the_table_is_the_one_that_was_agreed)
                     text + used, sizeof text - used, "%d %s %s %s", rows[i].id,
                     fsm_state_name(state), fsm_event_name(rows[i].on), fsm_state_name(rows[i].to));
                 used = add_facts(text, sizeof text, used, '+', rows[i].needs);
-                used = add_facts(text, sizeof text, used, '-', rows[i].bars);
+                used = add_facts(text, sizeof text, used, '-', rows[i].excludes);
                 used += (size_t)snprintf(text + used, sizeof text - used, "\n");
             }
         }
@@ -151,31 +152,34 @@ TEST(the_table_is_the_one_that_was_agreed)
     ck_assert_str_eq(text, golden);
 }
 
-/* For every row: it is taken under exactly its facts, and no longer when one needed fact
- * is missing or one barred fact is there. */
+/* Each row must match with exactly its required facts, and must not match if one of them is missing
+ * or a barring fact is present. */
 TEST(each_precondition_of_each_row_counts)
 {
     const struct fsm_row *rows, *taken;
     size_t count, i;
     unsigned bit;
 
-    rows = fsm_rows(&count);
+    rows = fsm_transition_table(&count);
     for (i = 0; i < count; i++) {
         enum fsm_state from = FSM_UNKNOWN;
 
         while ((rows[i].from & FSM_BIT(from)) == 0) {
             from++;
         }
-        ck_assert_int_eq(fsm_step(from, rows[i].on, rows[i].needs, &taken, NULL), BATON_OK);
+        ck_assert_int_eq(
+            fsm_find_transition(from, rows[i].on, rows[i].needs, &taken, NULL), BATON_OK);
         ck_assert_int_eq(taken->id, rows[i].id);
         for (bit = 1; bit < FACTS_ALL; bit <<= 1) {
             if ((rows[i].needs & bit) != 0) {
-                enum baton_err err = fsm_step(from, rows[i].on, rows[i].needs & ~bit, &taken, NULL);
+                enum baton_err err =
+                    fsm_find_transition(from, rows[i].on, rows[i].needs & ~bit, &taken, NULL);
 
                 ck_assert(err == BATON_REFUSED || taken->id != rows[i].id);
             }
-            if ((rows[i].bars & bit) != 0) {
-                enum baton_err err = fsm_step(from, rows[i].on, rows[i].needs | bit, &taken, NULL);
+            if ((rows[i].excludes & bit) != 0) {
+                enum baton_err err =
+                    fsm_find_transition(from, rows[i].on, rows[i].needs | bit, &taken, NULL);
 
                 ck_assert(err == BATON_REFUSED || taken->id != rows[i].id);
             }
@@ -188,15 +192,18 @@ TEST(a_refusal_names_states_and_what_is_missing)
     const struct fsm_row *taken;
     struct baton_error error;
 
-    ck_assert_int_eq(fsm_step(FSM_STANDBY, FSM_PROMOTE, FSM_IDLE, &taken, &error), BATON_REFUSED);
+    ck_assert_int_eq(
+        fsm_find_transition(FSM_STANDBY, FSM_PROMOTE, FSM_IDLE, &taken, &error), BATON_REFUSED);
     ck_assert_str_eq(
         error.text,
-        "Standby → FailingOver on \"promote\" needs that the active node is gone or given up");
-    ck_assert_int_eq(fsm_step(FSM_STANDBY, FSM_COMPLETED, 0, &taken, &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "Standby has no edge for \"completed\"");
+        "Standby → FailingOver on \"promote\" is allowed only if the active node has failed or "
+        "there is none");
+    ck_assert_int_eq(
+        fsm_find_transition(FSM_STANDBY, FSM_COMPLETED, 0, &taken, &error), BATON_REFUSED);
+    ck_assert_str_eq(error.text, "state Standby has no transition for the event \"completed\"");
 }
 
-TEST(a_policy_asks_for_two_edges_only)
+TEST(policy_may_request_only_two_transitions)
 {
     enum fsm_event event;
     struct baton_error error;
@@ -204,19 +211,20 @@ TEST(a_policy_asks_for_two_edges_only)
 
     for (from = 0; from < FSM_STATES; from++) {
         for (to = 0; to < FSM_STATES; to++) {
-            enum baton_err err = fsm_policy_event(from, to, &event, &error);
+            enum baton_err err = fsm_get_event_for_policy_transition(from, to, &event, &error);
             int allowed = from == FSM_STANDBY && (to == FSM_FAILING_OVER || to == FSM_FAILING_BACK);
 
             ck_assert_int_eq(err, allowed ? BATON_OK : BATON_REFUSED);
         }
     }
-    fsm_policy_event(FSM_ACTIVE, FSM_FAILING_BACK, &event, &error);
+    fsm_get_event_for_policy_transition(FSM_ACTIVE, FSM_FAILING_BACK, &event, &error);
     ck_assert_str_eq(
-        error.text, "Active → FailingBack is no edge of the machine; a policy can ask for "
-                    "Standby → FailingOver and Standby → FailingBack");
+        error.text,
+        "Active → FailingBack is not a transition of the state machine; a policy can ask for "
+        "Standby → FailingOver and Standby → FailingBack");
 }
 
-TEST(names_go_there_and_back)
+TEST(state_names_round_trip)
 {
     enum fsm_state state;
     struct baton_error error;
@@ -238,7 +246,7 @@ TEST(text_and_graph_name_every_row)
 
     ck_assert_uint_lt(fsm_print_text(text, sizeof text), sizeof text);
     ck_assert_uint_lt(fsm_print_dot(dot, sizeof dot), sizeof dot);
-    rows = fsm_rows(&count);
+    rows = fsm_transition_table(&count);
     for (i = 0; i < count; i++) {
         ck_assert_msg(strstr(text, rows[i].why) != NULL, "row %d is not in the text", rows[i].id);
         ck_assert_msg(strstr(dot, rows[i].why) != NULL, "row %d is not in the graph", rows[i].id);

@@ -1,4 +1,5 @@
-/* The table of decisions: one row for each set of facts that can be, and what the rows promise. */
+/* Tests the decision table: each possible set of facts selects exactly one row, and no row causes a
+ * split brain or a needless outage. */
 #include "engine/group/decision/decision.h"
 #include "unit.h"
 
@@ -7,14 +8,14 @@
 
 #define ALL (1u << DECISION_FACTS)
 
-/* What may run the service beside the owner, or come to run it. */
+/* Facts which mean that a node other than the owner runs the service, or may start it. */
 #define RIVALS (DECISION_OTHER | DECISION_HIDDEN | DECISION_BUSY | DECISION_UNSURE)
 
-/* The sets without a fact that has a row of its own. test_situation.c checks when those are true.
- */
+/* Upper bound of the fact sets in which no fact has a dedicated row. test_situation.c checks when
+ * the other facts are true. */
 #define GENERAL ((unsigned)DECISION_UNPROVEN)
 
-static const char *words(unsigned facts)
+static const char *format_facts(unsigned facts)
 {
     static char text[256];
     size_t used = 0;
@@ -37,61 +38,64 @@ TEST(one_row_for_each_set_of_facts)
     unsigned facts, possible = 0;
     size_t count, i;
 
-    rows = decision_rows(&count);
+    rows = decision_table_rows(&count);
     for (facts = 0; facts < ALL; facts++) {
         const struct decision_row *match = NULL;
         int matches = 0;
 
-        if (!decision_possible(facts)) {
+        if (!decision_are_facts_possible(facts)) {
             continue;
         }
         possible++;
         for (i = 0; i < count; i++) {
-            if ((facts & rows[i].needs) == rows[i].needs && (facts & rows[i].bars) == 0) {
+            if ((facts & rows[i].needs) == rows[i].needs && (facts & rows[i].excludes) == 0) {
                 match = &rows[i];
                 matches++;
             }
         }
-        ck_assert_msg(matches == 1, "%d rows for:%s", matches, words(facts));
-        ck_assert_ptr_eq(decision_take(facts), match);
+        ck_assert_msg(matches == 1, "%d rows for:%s", matches, format_facts(facts));
+        ck_assert_ptr_eq(decision_find_row(facts), match);
     }
     ck_assert_uint_eq(possible, 8 * 1712);
 }
 
-/* Nothing may be started where the owner can't be told to be stopped, or is no longer the only
- * one. */
+/* Returns true if a start is safe: no other node may run the service, and either the row starts the
+ * owner and that is reachable, or all nodes are clear. */
 static bool may_start(const struct decision_row *row, unsigned facts)
 {
     return (facts & RIVALS) == 0 && (row->server == DECISION_OWNER ? (facts & DECISION_UNSEEN) == 0
                                                                    : (facts & DECISION_CLEAR) != 0);
 }
 
-TEST(never_two)
+TEST(no_row_causes_a_split_brain)
 {
     unsigned facts;
 
     for (facts = 0; facts < GENERAL; facts++) {
-        const struct decision_row *row = decision_possible(facts) ? decision_take(facts) : NULL;
+        const struct decision_row *row =
+            decision_are_facts_possible(facts) ? decision_find_row(facts) : NULL;
 
         if (row == NULL) {
             continue;
         }
         ck_assert_msg(
-            row->order != DECISION_START || may_start(row, facts),
-            "row %d starts it while another may serve:%s", row->id, words(facts));
-        /* A repair starts what it finds stopped. */
+            row->operation != DECISION_START || may_start(row, facts),
+            "row %d starts the service while another node may serve:%s", row->id,
+            format_facts(facts));
+        /* A repair starts the resources that it finds stopped. */
         ck_assert_msg(
-            row->order != DECISION_REPAIR || (facts & DECISION_SERVES) != 0 ||
+            row->operation != DECISION_REPAIR || (facts & DECISION_SERVES) != 0 ||
                 (facts & RIVALS) == 0,
-            "row %d starts what another may run:%s", row->id, words(facts));
+            "row %d repairs a service that another node may run:%s", row->id, format_facts(facts));
         ck_assert_msg(
-            row->order != DECISION_ADOPT || ((facts & DECISION_CLEAR) != 0 &&
-                                             (facts & (DECISION_OTHERS | DECISION_HIDDEN)) == 0),
-            "row %d adopts one while another may serve:%s", row->id, words(facts));
+            row->operation != DECISION_ADOPT ||
+                ((facts & DECISION_CLEAR) != 0 &&
+                 (facts & (DECISION_OTHERS | DECISION_HIDDEN)) == 0),
+            "row %d adopts a node while another may serve:%s", row->id, format_facts(facts));
     }
 }
 
-TEST(never_none)
+TEST(no_row_waits_while_a_node_could_serve)
 {
     const unsigned stands = DECISION_ASK | DECISION_SERVES | DECISION_PAUSED | DECISION_OTHER |
                             DECISION_BUSY | DECISION_UNSURE;
@@ -101,51 +105,52 @@ TEST(never_none)
         bool unseen = (facts & (DECISION_HIDDEN | DECISION_UNSEEN)) != 0;
         const struct decision_row *row;
 
-        if (!decision_possible(facts) || (facts & DECISION_READY) == 0 || (facts & stands) != 0 ||
-            (unseen && (facts & DECISION_FENCEABLE) == 0)) {
+        if (!decision_are_facts_possible(facts) || (facts & DECISION_READY) == 0 ||
+            (facts & stands) != 0 || (unseen && (facts & DECISION_FENCEABLE) == 0)) {
             continue;
         }
-        row = decision_take(facts);
+        row = decision_find_row(facts);
         ck_assert_msg(
-            row->order != DECISION_WAIT && row->order != DECISION_NOTIFY,
-            "row %d waits while a server could serve:%s", row->id, words(facts));
+            row->operation != DECISION_WAIT && row->operation != DECISION_NOTIFY,
+            "row %d waits while a server could serve:%s", row->id, format_facts(facts));
     }
 }
 
-TEST(no_failover_is_begun_without_a_yes)
+TEST(no_failover_begins_without_approval)
 {
     for (unsigned facts = 0; facts < GENERAL; facts++) {
-        if (decision_possible(facts) && (facts & (DECISION_ASK | DECISION_OTHER)) == DECISION_ASK) {
-            const struct decision_row *row = decision_take(facts);
+        if (decision_are_facts_possible(facts) &&
+            (facts & (DECISION_ASK | DECISION_OTHER)) == DECISION_ASK) {
+            const struct decision_row *row = decision_find_row(facts);
 
             ck_assert_msg(
-                row->order == DECISION_WAIT || row->order == DECISION_NOTIFY ||
-                    row->order == DECISION_REPAIR,
-                "row %d acts unasked:%s", row->id, words(facts));
+                row->operation == DECISION_WAIT || row->operation == DECISION_NOTIFY ||
+                    row->operation == DECISION_REPAIR,
+                "row %d acts without the operator's approval:%s", row->id, format_facts(facts));
         }
     }
 }
 
-TEST(a_server_that_serves_is_left_only_for_a_reason)
+TEST(serving_owner_is_touched_only_for_a_move_or_a_repair)
 {
     unsigned facts;
 
     for (facts = 0; facts < ALL; facts++) {
         const struct decision_row *row;
 
-        if (!decision_possible(facts) || (facts & DECISION_SERVES) == 0) {
+        if (!decision_are_facts_possible(facts) || (facts & DECISION_SERVES) == 0) {
             continue;
         }
-        row = decision_take(facts);
+        row = decision_find_row(facts);
         ck_assert_msg(
             row->server != DECISION_OWNER ||
                 ((facts & (DECISION_AWAY | DECISION_REPAIRABLE)) != 0 &&
                  (facts & DECISION_PAUSED) == 0),
-            "row %d touches a server that serves:%s", row->id, words(facts));
+            "row %d touches a server that serves:%s", row->id, format_facts(facts));
     }
 }
 
-TEST(each_row_comes_up_and_is_printed)
+TEST(each_row_is_reachable_and_is_printed)
 {
     char text[16384], line[32];
     const struct decision_row *rows;
@@ -155,15 +160,16 @@ TEST(each_row_comes_up_and_is_printed)
 
     ck_assert_uint_lt(length = decision_print_text(text, sizeof text), sizeof text);
     ck_assert_uint_eq(length, decision_print_text(NULL, 0));
-    rows = decision_rows(&count);
+    rows = decision_table_rows(&count);
     for (i = 0; i < count; i++) {
-        for (facts = 0; !decision_possible(facts) || decision_take(facts) != &rows[i]; facts++) {
-            ck_assert_msg(facts < ALL, "row %d never comes up", rows[i].id);
+        for (facts = 0; !decision_are_facts_possible(facts) || decision_find_row(facts) != &rows[i];
+             facts++) {
+            ck_assert_msg(facts < ALL, "row %d is never selected", rows[i].id);
         }
         ck_assert(i == 0 || rows[i].id > rows[i - 1].id);
         snprintf(
-            line, sizeof line, "\n%3d  %-6s %s", rows[i].id, decision_operation_name(rows[i].order),
-            decision_server_name(rows[i].server));
+            line, sizeof line, "\n%3d  %-6s %s", rows[i].id,
+            decision_operation_name(rows[i].operation), decision_server_role_name(rows[i].server));
         ck_assert_msg(strstr(text, line) != NULL, "not printed: %s", line + 1);
     }
     for (at = text; *at != '\0'; at += length + 1) {
@@ -174,17 +180,17 @@ TEST(each_row_comes_up_and_is_printed)
     }
 }
 
-/* The headings of the printed table say what bars all rows below them: it is left out there. */
-TEST(what_the_headings_say_is_true)
+/* The printed table omits a barring fact from the rows if their heading states it. */
+TEST(table_headings_hold_for_all_rows_below_them)
 {
     const unsigned known = DECISION_BUSY | DECISION_UNSURE;
     const unsigned alone = known | DECISION_PAUSED | DECISION_OTHER;
     const struct decision_row *rows;
     size_t count, i;
 
-    rows = decision_rows(&count);
+    rows = decision_table_rows(&count);
     for (i = 0; i < count; i++) {
-        ck_assert(rows[i].id < 20 || (rows[i].bars & known) == known);
-        ck_assert(rows[i].id < 40 || (rows[i].bars & alone) == alone);
+        ck_assert(rows[i].id < 20 || (rows[i].excludes & known) == known);
+        ck_assert(rows[i].id < 40 || (rows[i].excludes & alone) == alone);
     }
 }

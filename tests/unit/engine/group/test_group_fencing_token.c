@@ -1,4 +1,5 @@
-/* What the nodes remember of the last epoch, and what a group makes of it. */
+/* Tests how a group uses the fencing token (the last epoch, stored on each node) to detect a second
+ * controller or a replaced machine. */
 #include "fixtures/simulated/group_fixture.h"
 #include "unit.h"
 
@@ -7,7 +8,7 @@
 
 static struct group_fixture s;
 
-static void marked(int node, enum group_outcome outcome, int64_t asked_epoch, int64_t epoch)
+static void report_token(int node, enum group_outcome outcome, int64_t asked_epoch, int64_t epoch)
 {
     struct group_event ev = {.kind = GROUP_EV_FENCING_TOKEN};
 
@@ -15,57 +16,61 @@ static void marked(int node, enum group_outcome outcome, int64_t asked_epoch, in
     ev.u.fencing_token.outcome = outcome;
     ev.u.fencing_token.asked_epoch = asked_epoch;
     ev.u.fencing_token.epoch = epoch;
-    fixture_feed(&s, &ev, NULL);
+    fixture_send_event(&s, &ev, NULL);
 }
 
-/* server01 serves with epoch 1, and both nodes remember that. */
-static void normal(void)
+/* Starts a group with fencing tokens in which server01 serves with epoch 1. */
+static void set_up_with_tokens(void)
 {
     fixture_begin(&s, 2);
     s.setup.fencing_tokens = true;
     fixture_set_running(&s, 0, true);
     fixture_boot(&s);
-    marked(0, GROUP_OK, 0, 0);
-    marked(1, GROUP_OK, 0, 0);
-    fixture_pass(&s, 10000);
+    report_token(0, GROUP_OK, 0, 0);
+    report_token(1, GROUP_OK, 0, 0);
+    fixture_advance(&s, 10000);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     s.trace[0] = '\0';
 }
 
 static const char blocked[] =
-    "[blocked] server02 was given epoch 9 by another controller, and this one "
-    "is at 1: there is a second one, or this one's state is an old copy. "
+    "[blocked] server02 got epoch 9 from another controller; this one is at 1. Either two "
+    "controllers run, or this one's state is an old copy. "
     "Stop the wrong one. If this one is right, run: baton resume mail\n";
 
-TEST(a_server_under_a_new_address_is_a_stranger_until_it_shows_its_mark)
+TEST(node_with_a_new_endpoint_is_distrusted_until_it_shows_its_token)
 {
-    normal();
-    group_set_endpoint(
-        s.group, 0, &(struct site){.node[0].way = 4711}); /* the next start has another one */
+    set_up_with_tokens();
+    group_update_node_endpoint(
+        /* the next start of batond has another endpoint */
+        s.group, 0, &(struct site){.node[0].endpoint_hash = 4711});
     s.memory.has_token[0] = true;
-    s.memory.token_endpoint[0] = s.group->node[0].way;
+    s.memory.token_endpoint[0] = s.group->node[0].endpoint;
     fixture_boot(&s);
-    marked(0, GROUP_UNKNOWN, 1, 0);
-    ck_assert_ptr_nonnull(
-        strstr(s.trace, "server01: another machine answers under this name, or none"));
-    marked(0, GROUP_OK, 1, 1);
-    ck_assert_ptr_nonnull(strstr(s.trace, "server01: the old machine answers again"));
+    report_token(0, GROUP_UNKNOWN, 1, 0);
+    ck_assert_ptr_nonnull(strstr(
+        s.trace,
+        "server01: the server's fencing token is not found, so this may be another machine"));
+    report_token(0, GROUP_OK, 1, 1);
+    ck_assert_ptr_nonnull(strstr(
+        s.trace, "server01: the original machine, identified by its fencing token, answers again"));
     fixture_end(&s);
 }
 
-/* The last start kept server01's token in another directory. */
-static void restart_with_another_directory(uint32_t old_way)
+/* Restarts the group after server01's token was last stored in a different directory. */
+static void restart_with_another_directory(uint32_t old_endpoint)
 {
-    normal();
-    group_set_endpoint(
-        s.group, 0, &(struct site){.node[0].way = old_way, .token_directory[0] = 4711});
-    marked(0, GROUP_OK, 1, 1);
-    fixture_pass(&s, 1000);
+    set_up_with_tokens();
+    group_update_node_endpoint(
+        s.group, 0,
+        &(struct site){.node[0].endpoint_hash = old_endpoint, .token_directory[0] = 4711});
+    report_token(0, GROUP_OK, 1, 1);
+    fixture_advance(&s, 1000);
     ck_assert_uint_eq(s.memory.token_directory[0], 4711);
     fixture_boot(&s);
-    marked(0, GROUP_OK, 1, 0);
-    marked(1, GROUP_OK, 1, 0);
-    fixture_pass(&s, 10000);
+    report_token(0, GROUP_OK, 1, 0);
+    report_token(1, GROUP_OK, 1, 0);
+    fixture_advance(&s, 10000);
 }
 
 TEST(no_token_is_expected_in_a_new_directory_until_one_was_written)
@@ -73,22 +78,22 @@ TEST(no_token_is_expected_in_a_new_directory_until_one_was_written)
     restart_with_another_directory(0);
     ck_assert_ptr_null(strstr(s.trace, "another machine"));
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
-    marked(0, GROUP_OK, 1, 1);
-    fixture_pass(&s, 1000);
+    report_token(0, GROUP_OK, 1, 1);
+    fixture_advance(&s, 1000);
     fixture_boot(&s);
-    marked(0, GROUP_OK, 1, 0);
-    ck_assert_ptr_nonnull(strstr(s.trace, "server01: another machine answers"));
+    report_token(0, GROUP_OK, 1, 0);
+    ck_assert_ptr_nonnull(strstr(s.trace, "server01: the server's fencing token is not found"));
     fixture_end(&s);
 }
 
 TEST(a_new_directory_does_not_excuse_a_new_address)
 {
     restart_with_another_directory(4711);
-    ck_assert_ptr_nonnull(strstr(s.trace, "server01: another machine answers"));
+    ck_assert_ptr_nonnull(strstr(s.trace, "server01: the server's fencing token is not found"));
     fixture_end(&s);
 }
 
-TEST(a_server_that_cannot_remember_is_the_last_choice)
+TEST(node_that_cannot_store_its_token_is_the_last_choice)
 {
     struct baton_error error;
 
@@ -96,95 +101,97 @@ TEST(a_server_that_cannot_remember_is_the_last_choice)
     s.setup.fencing_tokens = true;
     fixture_set_running(&s, 0, true);
     fixture_boot(&s);
-    fixture_pass(&s, 20000);
-    marked(1, GROUP_UNKNOWN, 1, 0);
-    fixture_feed(
+    fixture_advance(&s, 20000);
+    report_token(1, GROUP_UNKNOWN, 1, 0);
+    fixture_send_event(
         &s,
         &(struct group_event){.kind = GROUP_EV_VERDICT,
                               .u.verdict = {.node = 0, .healthy = GROUP_NO, .why = "smtp failed"}},
         NULL);
-    ck_assert_int_eq(group_may(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 can't remember the last grant, so server03 goes first");
-    marked(2, GROUP_UNKNOWN, 1, 0);
-    ck_assert_int_eq(group_may(s.group, 1, FSM_PROMOTE, &error), BATON_OK);
+    ck_assert_int_eq(group_check_takeover_allowed(s.group, 1, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_assert_str_eq(
+        error.text, "server02 could not store its fencing token, so server03 is preferred");
+    report_token(2, GROUP_UNKNOWN, 1, 0);
+    ck_assert_int_eq(group_check_takeover_allowed(s.group, 1, FSM_PROMOTE, &error), BATON_OK);
     fixture_end(&s);
 }
 
-TEST(nothing_is_decided_before_each_node_was_asked_or_the_time_to_settle_is_over)
+TEST(decisions_wait_for_all_tokens_or_the_end_of_the_settling_time)
 {
     fixture_begin(&s, 2);
     s.setup.fencing_tokens = true;
     fixture_set_running(&s, 0, true);
     fixture_boot(&s);
-    marked(0, GROUP_OK, 0, 0);
-    fixture_pass(&s, s.rules.settle_ms - 100);
+    report_token(0, GROUP_OK, 0, 0);
+    fixture_advance(&s, s.rules.settle_ms - 100);
     ck_assert_int_eq(s.group->phase, GROUP_SETTLING);
-    fixture_pass(&s, 3000);
+    fixture_advance(&s, 3000);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     fixture_end(&s);
 }
 
-TEST(a_node_that_knows_of_a_newer_epoch_holds_the_group_and_nothing_is_touched)
+TEST(newer_epoch_on_a_node_blocks_the_group_and_no_step_runs)
 {
-    normal();
-    marked(1, GROUP_FAIL, 1, 9);
+    set_up_with_tokens();
+    report_token(1, GROUP_FAIL, 1, 9);
     fixture_expect(&s, blocked);
     s.node[0].verdict = GROUP_NO;
     s.node[0].verdict_why = "smtp failed 3/3";
-    fixture_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
+    fixture_set_health(&s, 0, GROUP_NO, "smtp failed 3/3");
     ck_assert_int_eq(
         fixture_propose(&s, 1, FSM_PROMOTE, "server01 is not healthy", NULL), BATON_REFUSED);
-    fixture_set_running(&s, 1, true); /* the other controller starts it there */
+    fixture_set_running(&s, 1, true); /* the other controller starts server02 */
     fixture_set_running(&s, 0, false);
-    fixture_pass(&s, 60000);
-    ck_assert(fixture_serves(&s, 1));
+    fixture_advance(&s, 60000);
+    ck_assert(fixture_is_running(&s, 1));
     fixture_end(&s);
 }
 
-TEST(a_second_controller_is_told_of_once_however_many_nodes_know_it)
+TEST(second_controller_is_reported_only_once)
 {
     int i;
 
-    normal();
+    set_up_with_tokens();
     for (i = 0; i < 10; i++) {
-        marked(1 - i % 2, GROUP_FAIL, 1, 9);
+        report_token(1 - i % 2, GROUP_FAIL, 1, 9);
     }
     fixture_expect(&s, blocked);
     fixture_end(&s);
 }
 
-TEST(a_second_controller_is_not_forgotten_for_a_full_disk_or_a_broken_policy)
+TEST(epoch_block_outlasts_a_full_disk_and_a_broken_policy)
 {
     struct group_event ev = {.kind = GROUP_EV_POLICY_BROKEN};
 
-    normal();
-    marked(1, GROUP_FAIL, 1, 9);
+    set_up_with_tokens();
+    report_token(1, GROUP_FAIL, 1, 9);
     s.journal_full = true;
-    fixture_command(&s, GROUP_CMD_RELOAD, GROUP_NOBODY, false, NULL, NULL); /* a record */
-    fixture_pass(&s, 5000);
+    /* causes a journal write */
+    fixture_command(&s, GROUP_CMD_RELOAD, GROUP_NOBODY, false, NULL, NULL);
+    fixture_advance(&s, 5000);
     s.journal_full = false;
-    fixture_pass(&s, 5000);
+    fixture_advance(&s, 5000);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_EPOCH);
     ev.u.policy_broken.why = "mail.lua:7: no field";
-    fixture_feed(&s, &ev, NULL);
+    fixture_send_event(&s, &ev, NULL);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
-    fixture_pass(&s, 5000);
+    fixture_advance(&s, 5000);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_EPOCH);
     fixture_end(&s);
 }
 
-TEST(a_start_that_is_under_way_is_left_as_it_is)
+TEST(token_conflict_halts_a_move_without_a_start_or_stop)
 {
-    normal();
+    set_up_with_tokens();
     s.node[0].verdict = GROUP_NO;
-    fixture_verdict(&s, 0, GROUP_NO, "smtp failed 3/3");
+    fixture_set_health(&s, 0, GROUP_NO, "smtp failed 3/3");
     ck_assert_int_eq(
         fixture_propose(&s, 1, FSM_PROMOTE, "server01 is not healthy", NULL), BATON_OK);
-    fixture_until(&s, s.group->epoch >= 2);
+    fixture_run_until(&s, s.group->epoch >= 2);
     s.steps_in_trace = true;
     s.trace[0] = '\0';
-    marked(1, GROUP_FAIL, 2, 2); /* the same epoch, and another token */
-    fixture_pass(&s, 20000);
+    report_token(1, GROUP_FAIL, 2, 2); /* the same epoch with a different token */
+    fixture_advance(&s, 20000);
     ck_assert_ptr_null(strstr(s.trace, "  start"));
     ck_assert_ptr_null(strstr(s.trace, "  stop"));
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_EPOCH);
@@ -192,28 +199,28 @@ TEST(a_start_that_is_under_way_is_left_as_it_is)
     fixture_end(&s);
 }
 
-TEST(an_answer_from_before_our_own_grant_is_no_reason)
+TEST(token_response_that_crossed_our_own_grant_does_not_block)
 {
-    normal();
+    set_up_with_tokens();
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_FAILOVER, 1, false, "an exercise", NULL), BATON_OK);
-    fixture_pass(&s, 10000);
+    fixture_advance(&s, 10000);
     ck_assert_int_eq(s.group->epoch, 2);
-    marked(0, GROUP_FAIL, 1, 2); /* asked with 1, and 2 had been written meanwhile: ours */
+    report_token(0, GROUP_FAIL, 1, 2); /* requested at epoch 1; epoch 2 is our own grant */
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     fixture_end(&s);
 }
 
-TEST(an_operator_who_says_that_it_is_the_right_one_makes_its_next_grant_the_newest)
+TEST(resume_after_an_epoch_block_grants_the_highest_epoch)
 {
-    normal();
-    marked(1, GROUP_FAIL, 1, 9);
+    set_up_with_tokens();
+    report_token(1, GROUP_FAIL, 1, 9);
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, "the other is off", NULL),
         BATON_OK);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_uint_eq(s.group->token, 0);
-    fixture_pass(&s, 10000);
+    fixture_advance(&s, 10000);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     ck_assert_int_eq(s.group->epoch, 10);
     ck_assert_uint_eq(s.group->token, 0xabc);
@@ -223,99 +230,104 @@ TEST(an_operator_who_says_that_it_is_the_right_one_makes_its_next_grant_the_newe
     fixture_end(&s);
 }
 
-TEST(a_node_that_cannot_be_asked_is_no_reason)
+TEST(failed_token_request_does_not_block)
 {
-    normal();
-    marked(1, GROUP_UNKNOWN, 1, 0);
+    set_up_with_tokens();
+    report_token(1, GROUP_UNKNOWN, 1, 0);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     ck_assert_str_eq(s.trace, "");
     fixture_end(&s);
 }
 
-/* The old server01 goes on under another address. Where it was, a machine answers that has nothing.
- */
+/* Simulates a new, empty machine at server01's address, while the old machine keeps running under
+ * another address. */
 static void replace_server01(void)
 {
-    normal();
-    marked(0, GROUP_OK, 1, 1);
-    marked(1, GROUP_OK, 1, 1);
-    fixture_pass(&s, 1000);
+    set_up_with_tokens();
+    report_token(0, GROUP_OK, 1, 1);
+    report_token(1, GROUP_OK, 1, 1);
+    fixture_advance(&s, 1000);
     fixture_boot(&s);
-    fixture_set_running(&s, 0, false); /* what the new machine says */
-    fixture_pass(&s, 1000);
+    fixture_set_running(&s, 0, false); /* the status of the new machine */
+    fixture_advance(&s, 1000);
     s.trace[0] = '\0';
-    marked(0, GROUP_OK, 0, 0);
-    marked(1, GROUP_OK, 0, 1);
+    report_token(0, GROUP_OK, 0, 0);
+    report_token(1, GROUP_OK, 0, 1);
 }
 
-TEST(a_machine_that_remembers_nothing_is_not_the_one_that_was_told)
+TEST(machine_without_the_expected_token_is_treated_as_replaced)
 {
     replace_server01();
-    ck_assert_ptr_nonnull(strstr(s.trace, "[unready] server01: another machine answers"));
+    ck_assert_ptr_nonnull(
+        strstr(s.trace, "[unready] server01: the server's fencing token is not found"));
     ck_assert_ptr_nonnull(strstr(s.trace, "baton confirm-stopped mail server01 --reason"));
-    fixture_pass(&s, 600000);
+    fixture_advance(&s, 600000);
     ck_assert_msg(
-        fixture_stopped(&s, 0) && fixture_stopped(&s, 1), "the old one may serve: %s", s.trace);
+        fixture_is_stopped(&s, 0) && fixture_is_stopped(&s, 1),
+        "the old machine may still serve: %s", s.trace);
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "it is switched off", NULL),
         BATON_OK);
-    fixture_pass(&s, 20000);
-    ck_assert_msg(fixture_serves(&s, 0) || fixture_serves(&s, 1), "%s", s.trace);
-    ck_assert(group_node_answers(s.group, 0));
-    fixture_boot(&s); /* and so it stays */
-    marked(0, GROUP_OK, 0, 0);
-    marked(1, GROUP_OK, 0, 1);
-    fixture_pass(&s, 20000);
+    fixture_advance(&s, 20000);
+    ck_assert_msg(fixture_is_running(&s, 0) || fixture_is_running(&s, 1), "%s", s.trace);
+    ck_assert(group_is_node_reachable(s.group, 0));
+    fixture_boot(&s); /* the confirmation survives a restart */
+    report_token(0, GROUP_OK, 0, 0);
+    report_token(1, GROUP_OK, 0, 1);
+    fixture_advance(&s, 20000);
     ck_assert(!s.group->node[0].stranger);
     fixture_end(&s);
 }
 
-TEST(the_old_machine_may_come_back)
+TEST(old_machine_is_trusted_again_when_its_token_reappears)
 {
     replace_server01();
-    fixture_pass(&s, 30000);
+    fixture_advance(&s, 30000);
     fixture_set_running(&s, 0, true);
-    marked(0, GROUP_OK, 0, 1);
-    fixture_verdict(&s, 0, GROUP_YES, "all is well");
-    fixture_pass(&s, 10000);
-    ck_assert_ptr_nonnull(strstr(s.trace, "[ready] server01: the old machine answers again"));
+    report_token(0, GROUP_OK, 0, 1);
+    fixture_set_health(&s, 0, GROUP_YES, "all is well");
+    fixture_advance(&s, 10000);
+    ck_assert_ptr_nonnull(strstr(
+        s.trace,
+        "[ready] server01: the original machine, identified by its fencing token, answers again"));
     ck_assert_int_eq(s.group->owner, 0);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
-    ck_assert(group_node_answers(s.group, 0));
+    ck_assert(group_is_node_reachable(s.group, 0));
     fixture_end(&s);
 }
 
-TEST(a_standby_that_was_replaced_is_told_of_at_once_and_not_started)
+TEST(replaced_standby_is_reported_at_once_and_not_started)
 {
-    normal();
-    marked(0, GROUP_OK, 1, 1);
-    marked(1, GROUP_OK, 1, 1);
-    marked(1, GROUP_OK, 0, 0);
-    ck_assert_ptr_nonnull(strstr(s.trace, "[unready] server02: another machine answers"));
-    fixture_pass(&s, 5000);
+    set_up_with_tokens();
+    report_token(0, GROUP_OK, 1, 1);
+    report_token(1, GROUP_OK, 1, 1);
+    report_token(1, GROUP_OK, 0, 0);
+    ck_assert_ptr_nonnull(
+        strstr(s.trace, "[unready] server02: the server's fencing token is not found"));
+    fixture_advance(&s, 5000);
     ck_assert_int_eq(s.group->node[1].state, FSM_DEGRADED);
     ck_assert_int_eq(s.group->node[0].state, FSM_ACTIVE);
     fixture_end(&s);
 }
 
-TEST(the_token_of_a_grant_is_read_again_as_it_was_written)
+TEST(token_is_parsed_only_from_16_hex_digits)
 {
-    ck_assert_uint_eq(group_token("0123456789abcdef"), 0x0123456789abcdef);
-    ck_assert_uint_eq(group_token(""), 0);
-    ck_assert_uint_eq(group_token("0123456789abcdeg"), 0);
-    ck_assert_uint_eq(group_token("0123456789abcdef0"), 0);
+    ck_assert_uint_eq(group_parse_fencing_token("0123456789abcdef"), 0x0123456789abcdef);
+    ck_assert_uint_eq(group_parse_fencing_token(""), 0);
+    ck_assert_uint_eq(group_parse_fencing_token("0123456789abcdeg"), 0);
+    ck_assert_uint_eq(group_parse_fencing_token("0123456789abcdef0"), 0);
 }
 
 TEST_EACH(a_new_boot_clears_a_node_only_if_it_still_has_its_token, 2)
 {
-    normal();
-    marked(0, GROUP_OK, 1, 1);
+    set_up_with_tokens();
+    report_token(0, GROUP_OK, 1, 1);
     fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, NULL, NULL);
     fixture_power_off(&s, 0);
     s.node[0].up = true;
-    fixture_pass(&s, 5000);
-    ck_assert(!group_is_clear(&s.group->node[0]));
-    marked(0, GROUP_OK, 0, _i);
-    ck_assert_int_eq(group_is_clear(&s.group->node[0]), _i);
+    fixture_advance(&s, 5000);
+    ck_assert(!group_is_confirmed_stopped(&s.group->node[0]));
+    report_token(0, GROUP_OK, 0, _i);
+    ck_assert_int_eq(group_is_confirmed_stopped(&s.group->node[0]), _i);
     fixture_end(&s);
 }

@@ -1,4 +1,5 @@
-/* The group of one peer, server02 of three. The tests play the store and the other peers. */
+/* Tests the group of one peer, server02 of three. The tests simulate the key-value store and the
+ * other peers. */
 #include "fixtures/simulated/group_fixture.h"
 #include "unit.h"
 
@@ -13,14 +14,14 @@
 static struct group_fixture s;
 static struct baton_error error;
 
-static void store(int64_t epoch, int owner)
+static void report_store_state(int64_t epoch, int owner)
 {
     struct group_event ev = {
         GROUP_EV_STORE, .u.store = {
                             epoch, epoch, owner, .mine = owner == SELF, .how = GROUP_MOVE_FAILOVER,
                             .why = "a grant"}};
 
-    fixture_feed(&s, &ev, NULL);
+    fixture_send_event(&s, &ev, NULL);
 }
 
 static void receive_lease(enum group_move_kind how)
@@ -29,21 +30,22 @@ static void receive_lease(enum group_move_kind how)
         GROUP_EV_STORE,
         .u.store = {2, 2, SELF, .mine = true, .passed = true, .how = how, .why = "passed on"}};
 
-    fixture_feed(&s, &ev, NULL);
+    fixture_send_event(&s, &ev, NULL);
 }
 
-/* For so long from now on; 0: the lease is gone. */
-static void prove(int64_t ms, bool by_consent)
+/* Reports the lease as valid for `ms` from now; 0 means that the lease is lost. */
+static void report_lease(int64_t ms, bool by_consent)
 {
     struct group_event ev = {
         GROUP_EV_PROVEN, .u.proven = {ms != 0 ? s.now_ms + ms : 0, .by_consent = by_consent}};
 
-    fixture_feed(&s, &ev, NULL);
+    fixture_send_event(&s, &ev, NULL);
 }
 
-static void publish(int node, const struct group_member *member)
+static void report_peer(int node, const struct group_member *member)
 {
-    fixture_feed(&s, &(struct group_event){GROUP_EV_MEMBER, .u.member = {node, member}}, NULL);
+    fixture_send_event(
+        &s, &(struct group_event){GROUP_EV_MEMBER, .u.member = {node, member}}, NULL);
 }
 
 static const struct group_member standby = {
@@ -51,49 +53,49 @@ static const struct group_member standby = {
 static const struct group_member active = {
     .state = FSM_ACTIVE, .healthy = GROUP_YES, .running = GROUP_YES, .may_run = true};
 
-static enum baton_err order(enum group_command command, int node)
+static enum baton_err run_command(enum group_command command, int node)
 {
     return fixture_command(&s, command, node, false, "a test", &error);
 }
 
-static enum baton_err ask_consent(int64_t epoch)
+static enum baton_err request_consent(int64_t epoch)
 {
     struct group_event ev = {GROUP_EV_CONSENT, .u.consent = {s.now_ms + 10000, epoch, 0}};
 
-    return fixture_feed(&s, &ev, &error);
+    return fixture_send_event(&s, &ev, &error);
 }
 
-static void boot(int64_t epoch, int owner)
+static void restart_group(int64_t epoch, int owner)
 {
     fixture_boot(&s);
-    prove(0, false);
-    fixture_check(&s, SELF);
-    prove(LONG_MS, false);
-    store(epoch, owner);
-    publish(0, &standby);
-    publish(2, &standby);
+    report_lease(0, false);
+    fixture_check_status(&s, SELF);
+    report_lease(LONG_MS, false);
+    report_store_state(epoch, owner);
+    report_peer(0, &standby);
+    report_peer(2, &standby);
 }
 
-static void begin(int owner)
+static void start_group(int owner)
 {
     fixture_set_running(&s, SELF, owner == SELF);
     fixture_boot(&s);
-    prove(0, false);
-    prove(LONG_MS, false);
-    store(1, owner);
-    publish(0, &standby);
-    publish(2, &standby);
-    fixture_pass(&s, 20000);
+    report_lease(0, false);
+    report_lease(LONG_MS, false);
+    report_store_state(1, owner);
+    report_peer(0, &standby);
+    report_peer(2, &standby);
+    fixture_advance(&s, 20000);
     ck_assert_int_eq(s.group->node[SELF].state, owner == SELF ? FSM_ACTIVE : FSM_STANDBY);
     s.trace[0] = '\0';
 }
 
-/* Lets time pass until such a step runs. */
-static int64_t ms_until(enum group_step_kind kind)
+/* Advances time until a step of this kind runs. Returns the elapsed time. */
+static int64_t measure_ms_until_step(enum group_step_kind kind)
 {
     int64_t began_ms = s.now_ms;
 
-    fixture_until(&s, fixture_is_at(&s, kind));
+    fixture_run_until(&s, fixture_is_in_step(&s, kind));
     return s.now_ms - began_ms;
 }
 
@@ -114,17 +116,17 @@ FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 /* ---- Taking the lease ---- */
 
-TEST_EACH(a_free_lease_is_left_to_a_better_node_first_unless_that_is_out_of_order, 4)
+TEST_EACH(free_lease_is_left_to_a_better_node_first_unless_that_is_unavailable, 4)
 {
     struct group_member better = standby;
 
-    begin(2);
-    better.rests = _i == 1;
+    start_group(2);
+    better.unavailable = _i == 1;
     better.blocked = _i == 2 ? GROUP_BLOCKED_JOURNAL : GROUP_BLOCKED_NONE;
-    publish(0, _i == 3 ? NULL : &better);
-    store(1, GROUP_NOBODY);
-    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), _i == 0 ? CANDIDATE_MS : 0);
-    fixture_pass(&s, 1000);
+    report_peer(0, _i == 3 ? NULL : &better);
+    report_store_state(1, GROUP_NOBODY);
+    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), _i == 0 ? CANDIDATE_MS : 0);
+    fixture_advance(&s, 1000);
     fixture_expect_steps(&s, "grant 2, start mail 2, start address 2");
     ck_traced("[completed] failover to server02");
     ck_assert_int_eq(s.memory.epoch, 2);
@@ -132,58 +134,58 @@ TEST_EACH(a_free_lease_is_left_to_a_better_node_first_unless_that_is_out_of_orde
 
 TEST(a_peer_that_may_run_blocks_a_start_until_its_lease_runs_out)
 {
-    begin(2);
-    publish(2, &active);
-    store(1, GROUP_NOBODY);
-    fixture_pass(&s, 60000);
+    start_group(2);
+    report_peer(2, &active);
+    report_store_state(1, GROUP_NOBODY);
+    fixture_advance(&s, 60000);
     fixture_expect_steps(&s, "");
-    publish(2, NULL);
-    ck_assert(group_is_clear(&s.group->node[2]));
-    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), CANDIDATE_MS);
+    report_peer(2, NULL);
+    ck_assert(group_is_confirmed_stopped(&s.group->node[2]));
+    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), CANDIDATE_MS);
 }
 
-TEST_EACH(a_grant_that_failed_is_requested_again_after_a_rest_or_a_change_in_the_store, 3)
+TEST_EACH(failed_grant_is_retried_after_a_backoff_or_a_change_in_the_store, 3)
 {
-    begin(0);
+    start_group(0);
     s.store_outcome = _i == 0 ? GROUP_FAIL : GROUP_UNKNOWN;
-    store(1, GROUP_NOBODY);
-    ms_until(GROUP_STEP_GRANT);
-    fixture_pass(&s, 100);
-    ck_assert_int_eq(order(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
+    report_store_state(1, GROUP_NOBODY);
+    measure_ms_until_step(GROUP_STEP_GRANT);
+    fixture_advance(&s, 100);
+    ck_assert_int_eq(run_command(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
     ck_contains(error.text, "s: the store's answer");
     if (_i == 2) {
-        store(1, GROUP_NOBODY);
+        report_store_state(1, GROUP_NOBODY);
     }
-    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), _i == 0 ? 10000 : _i == 1 ? 2000 : 0);
+    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), _i == 0 ? 10000 : _i == 1 ? 2000 : 0);
 }
 
 TEST_EACH(after_a_restart_a_forgotten_consent_is_waited_out_unless_the_group_is_new, 2)
 {
     s.setup.forgot_ms = 40000;
-    boot(_i, GROUP_NOBODY);
+    restart_group(_i, GROUP_NOBODY);
     ck_assert_int_eq(
-        ms_until(GROUP_STEP_GRANT),
+        measure_ms_until_step(GROUP_STEP_GRANT),
         CANDIDATE_MS + (_i == 1 ? 40000 : s.rules.settle_ms + CANDIDATE_MS));
 }
 
 TEST(a_passed_lease_is_used_at_once_also_in_a_pause_and_before_the_last_owner_reports)
 {
-    begin(2);
-    publish(2, &active);
-    order(GROUP_CMD_PAUSE, GROUP_NOBODY);
+    start_group(2);
+    report_peer(2, &active);
+    run_command(GROUP_CMD_PAUSE, GROUP_NOBODY);
     receive_lease(GROUP_MOVE_FAILBACK);
-    fixture_pass(&s, 500);
+    fixture_advance(&s, 500);
     ck_traced("server02 Standby → FailingBack: passed on");
     ck_traced("[completed] failback to server02");
 }
 
 TEST_EACH(only_the_report_of_an_instance_interrupts_the_start_with_a_passed_lease, 2)
 {
-    begin(2);
-    publish(2, &active);
+    start_group(2);
+    report_peer(2, &active);
     receive_lease(GROUP_MOVE_FAILBACK);
-    publish(2, &(struct group_member){.running = GROUP_NO});
-    publish(
+    report_peer(2, &(struct group_member){.running = GROUP_NO});
+    report_peer(
         2, &(struct group_member){
                .running = GROUP_NO, .may_run = true, .has_listener = _i, .status_why = "pid 7"});
     ck_assert_int_eq(s.group->operation.row == NULL, _i);
@@ -191,17 +193,18 @@ TEST_EACH(only_the_report_of_an_instance_interrupts_the_start_with_a_passed_leas
 
 TEST(a_lease_that_expires_while_the_others_consent_is_taken_again_without_a_stop)
 {
-    begin(SELF);
-    prove(10000, true);
-    prove(0, false);
-    ck_assert(group_serves_by_consent(s.group));
-    store(1, GROUP_NOBODY);
-    prove(LONG_MS, false);
-    fixture_pass(&s, 60000);
+    start_group(SELF);
+    report_lease(10000, true);
+    report_lease(0, false);
+    ck_assert(group_is_serving_without_etcd(s.group));
+    report_store_state(1, GROUP_NOBODY);
+    report_lease(LONG_MS, false);
+    fixture_advance(&s, 60000);
     fixture_expect_steps(&s, "grant 2");
     ck_assert_str_eq(s.rows, " 13");
-    ck_assert_int_eq(group_moves(s.group), 0);
-    ck_assert(!group_serves_by_consent(s.group) && group_serves_here(s.group, s.now_ms));
+    ck_assert_int_eq(group_count_recent_failovers(s.group), 0);
+    ck_assert(
+        !group_is_serving_without_etcd(s.group) && group_is_serving_locally(s.group, s.now_ms));
 }
 
 /* ---- Losing the lease ---- */
@@ -212,79 +215,79 @@ TEST(without_the_lease_the_addresses_go_first_and_the_kill_comes_early_also_in_a
 
     s.rules.resource[0] = s.rules.resource[1];
     s.rules.resource[1] = mail;
-    begin(SELF);
-    order(GROUP_CMD_PAUSE, GROUP_NOBODY);
+    start_group(SELF);
+    run_command(GROUP_CMD_PAUSE, GROUP_NOBODY);
     s.node[SELF].stop_hangs = true;
-    prove(10000, true);
-    store(2, 0);
-    fixture_pass(&s, KILL_MS + 1000);
+    report_lease(10000, true);
+    report_store_state(2, 0);
+    fixture_advance(&s, KILL_MS + 1000);
     fixture_expect_steps(&s, "stop address 2, stop mail 2, kill mail 2, status 2");
-    ck_traced("server02 Active → Degraded: the store names another active node");
-    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance]"), 0);
+    ck_traced("server02 Active → Degraded: etcd names another active node");
+    ck_assert_int_eq(fixture_count_in_trace(&s, "[unexpected-instance]"), 0);
 }
 
 TEST(a_lost_lease_interrupts_a_start)
 {
-    begin(0);
+    start_group(0);
     s.node[SELF].start_hangs = true;
     receive_lease(GROUP_MOVE_MANUAL);
-    fixture_pass(&s, 3000);
-    prove(0, false);
-    fixture_pass(&s, 500);
+    fixture_advance(&s, 3000);
+    report_lease(0, false);
+    fixture_advance(&s, 500);
     fixture_expect_steps(&s, "start mail 2, stop address 2, stop mail 2, status 2");
-    ck_traced("server02 FailingOver → Degraded: the lease in the store is gone");
+    ck_traced("server02 FailingOver → Degraded: the etcd lease has expired");
 }
 
-TEST(after_a_failed_stop_the_lease_is_kept_and_its_loss_is_answered_at_once)
+TEST(failed_stop_keeps_the_lease_and_is_retried_at_once_if_the_lease_is_lost)
 {
-    begin(SELF);
+    start_group(SELF);
     s.node[SELF].stop_fails = true;
-    order(GROUP_CMD_FAILOVER, 0);
-    fixture_pass(&s, 5000);
-    ck_assert(s.group->owner == SELF && !group_lets_lease_lapse(s.group));
-    fixture_verdict(&s, SELF, GROUP_NO, "slow");
-    prove(0, false);
-    ck_traced("server02 Degraded → Degraded: the lease in the store is gone");
-    ck_assert_int_le(ms_until(GROUP_STEP_STOP), 50);
+    run_command(GROUP_CMD_FAILOVER, 0);
+    fixture_advance(&s, 5000);
+    ck_assert(s.group->owner == SELF && !group_should_let_lease_expire(s.group));
+    fixture_set_health(&s, SELF, GROUP_NO, "slow");
+    report_lease(0, false);
+    ck_traced("server02 Degraded → Degraded: the etcd lease has expired");
+    ck_assert_int_le(measure_ms_until_step(GROUP_STEP_STOP), 50);
 }
 
 TEST_EACH(a_dead_service_that_does_not_stop_is_left_to_the_watchdog_if_another_node_can_serve, 3)
 {
     s.setup.watchdog = _i > 0;
-    begin(SELF);
-    publish(0, NULL);
-    publish(2, _i == 2 ? NULL : &standby);
-    prove(60000, true);
+    start_group(SELF);
+    report_peer(0, NULL);
+    report_peer(2, _i == 2 ? NULL : &standby);
+    report_lease(60000, true);
     s.node[SELF].stop_fails = true;
     fixture_set_resource(&s, SELF, 0, GROUP_RESOURCE_FAILED);
-    fixture_until(&s, fixture_is_at(&s, GROUP_STEP_KILL));
-    fixture_pass(&s, 300);
+    fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_KILL));
+    fixture_advance(&s, 300);
     ck_assert_int_eq(s.group->owner, _i == 1 ? GROUP_NOBODY : SELF);
-    ck_assert(!group_lets_lease_lapse(s.group));
+    ck_assert(!group_should_let_lease_expire(s.group));
 }
 
-TEST(a_lease_that_is_proven_again_after_the_stop_is_used_again)
+TEST(lease_renewed_after_the_stop_is_used_again)
 {
     fixture_boot(&s);
-    prove(0, false);
-    prove(10000, false);
+    report_lease(0, false);
+    report_lease(10000, false);
     receive_lease(GROUP_MOVE_MANUAL);
-    fixture_pass(&s, 11000);
-    ck_traced("the lease in the store is not proven any more; it is stopped");
-    ck_assert_int_eq(order(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
-    ck_contains(error.text, "has not taken up the baton yet");
-    prove(LONG_MS, false);
-    ck_traced(
-        "start begins: nobody → server02: it is stopped, and the store still names this node");
+    fixture_advance(&s, 11000);
+    ck_traced("the etcd lease could not be renewed in time; the service is being stopped");
+    ck_assert_int_eq(run_command(GROUP_CMD_FAILOVER, SELF), BATON_REFUSED);
+    ck_contains(error.text, "has not taken over yet");
+    report_lease(LONG_MS, false);
+    ck_traced("start begins: nobody → server02: the service is stopped, and etcd still names this "
+              "node as the owner");
 }
 
 TEST(an_instance_without_the_lease_interrupts_a_remediation)
 {
-    begin(0);
+    start_group(0);
     s.step_ms = 5000;
-    fixture_remediation(&s, SELF, FIXTURE_MOUNT, NULL);
+    fixture_remediate(&s, SELF, FIXTURE_MOUNT, NULL);
     fixture_set_running(&s, SELF, true);
-    fixture_check(&s, SELF);
+    fixture_check_status(&s, SELF);
     fixture_expect_steps(&s, "remediation mount 2, stop address 2");
 }
 
@@ -292,92 +295,95 @@ TEST(an_instance_without_the_lease_interrupts_a_remediation)
 
 TEST(a_move_is_prepared_stopped_and_passed_on)
 {
-    begin(SELF);
-    prove(60000, true);
-    order(GROUP_CMD_FAILOVER, 0);
-    fixture_pass(&s, 5000);
-    fixture_expect_steps(&s, "ask 1, prepare 1, stop address 2, stop mail 2, status 2, grant 1");
-    ck_assert(s.group->owner == 0 && s.memory.epoch == 2 && group_moves(s.group) == 0);
-    ck_assert(!group_serves_by_consent(s.group));
+    start_group(SELF);
+    report_lease(60000, true);
+    run_command(GROUP_CMD_FAILOVER, 0);
+    fixture_advance(&s, 5000);
+    fixture_expect_steps(
+        &s, "before-move 1, prepare 1, stop address 2, stop mail 2, status 2, grant 1");
+    ck_assert(
+        s.group->owner == 0 && s.memory.epoch == 2 && group_count_recent_failovers(s.group) == 0);
+    ck_assert(!group_is_serving_without_etcd(s.group));
     ck_assert(s.group->peers->passed);
-    ck_assert_int_eq(ask_consent(2), BATON_OK);
+    ck_assert_int_eq(request_consent(2), BATON_OK);
 }
 
-TEST(a_target_that_does_not_agree_is_left_alone_for_longer_each_time)
+TEST(backoff_doubles_for_a_target_that_refuses_the_move)
 {
-    begin(SELF);
+    start_group(SELF);
     s.prepare_outcome = GROUP_FAIL;
-    fixture_verdict(&s, SELF, GROUP_NO, "slow");
+    fixture_set_health(&s, SELF, GROUP_NO, "slow");
     for (int i = 0; i < 2; i++) {
-        fixture_until(&s, fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", NULL) == BATON_OK);
-        fixture_pass(&s, 100);
-        ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+        fixture_run_until(&s, fixture_propose(&s, 0, FSM_PROMOTE, "unhealthy", NULL) == BATON_OK);
+        fixture_advance(&s, 100);
+        ck_assert_int_eq(
+            group_check_takeover_allowed(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
         ck_contains(error.text, i == 0 ? "next try in 10 s" : "next try in 20 s");
     }
-    order(GROUP_CMD_FAILOVER, GROUP_NOBODY);
+    run_command(GROUP_CMD_FAILOVER, GROUP_NOBODY);
     fixture_expect_steps(&s, "prepare 1, prepare 1, prepare 3");
 }
 
 TEST(after_a_pass_that_the_store_refused_the_service_is_started_again)
 {
-    begin(SELF);
+    start_group(SELF);
     s.store_outcome = GROUP_FAIL;
-    order(GROUP_CMD_FAILOVER, 0);
-    fixture_pass(&s, 2000);
+    run_command(GROUP_CMD_FAILOVER, 0);
+    fixture_advance(&s, 2000);
     ck_contains(s.steps, "grant 1, start mail 2, start address 2");
-    fixture_verdict(&s, SELF, GROUP_NO, "slow");
-    ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, NULL), BATON_REFUSED);
+    fixture_set_health(&s, SELF, GROUP_NO, "slow");
+    ck_assert_int_eq(group_check_takeover_allowed(s.group, 0, FSM_PROMOTE, NULL), BATON_REFUSED);
 }
 
 TEST_EACH(a_lease_that_may_have_been_passed_on_is_released_and_not_used, 2)
 {
-    begin(SELF);
+    start_group(SELF);
     s.store_outcome = GROUP_UNKNOWN;
-    order(GROUP_CMD_FAILOVER, 0);
-    ms_until(GROUP_STEP_GRANT);
+    run_command(GROUP_CMD_FAILOVER, 0);
+    measure_ms_until_step(GROUP_STEP_GRANT);
     s.steps[0] = s.rows[0] = '\0';
     if (_i == 1) {
-        boot(1, SELF);
+        restart_group(1, SELF);
     }
-    ms_until(GROUP_STEP_RELEASE);
-    fixture_pass(&s, 100);
+    measure_ms_until_step(GROUP_STEP_RELEASE);
+    fixture_advance(&s, 100);
     s.store_outcome = GROUP_OK;
-    ck_assert_int_eq(ms_until(GROUP_STEP_RELEASE), 2000);
-    fixture_pass(&s, 100);
-    store(1, SELF); /* late */
-    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), CANDIDATE_MS);
+    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_RELEASE), 2000);
+    fixture_advance(&s, 100);
+    report_store_state(1, SELF); /* a late snapshot */
+    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), CANDIDATE_MS);
     fixture_expect_steps(&s, "release 2, release 2, grant 2");
     ck_assert_str_eq(s.rows, " 14 14 80");
 }
 
 TEST(the_lease_of_a_dead_service_is_not_passed_on_before_the_move_is_in_the_journal)
 {
-    begin(SELF);
+    start_group(SELF);
     fixture_set_running(&s, SELF, false);
-    fixture_check(&s, SELF);
+    fixture_check_status(&s, SELF);
     s.write_ms = 2000;
-    order(GROUP_CMD_FAILOVER, 0);
-    ms_until(GROUP_STEP_GRANT);
+    run_command(GROUP_CMD_FAILOVER, 0);
+    measure_ms_until_step(GROUP_STEP_GRANT);
     ck_assert_int_eq(s.memory.open.kind, GROUP_MOVE_FAILOVER);
 }
 
 TEST(a_node_that_is_confirmed_stopped_releases_its_lease)
 {
-    begin(SELF);
+    start_group(SELF);
     s.store_outcome = GROUP_FAIL;
-    order(GROUP_CMD_FAILOVER, 0);
-    fixture_pass(&s, 20000);
+    run_command(GROUP_CMD_FAILOVER, 0);
+    fixture_advance(&s, 20000);
     s.steps[0] = '\0';
     s.store_outcome = GROUP_UNKNOWN;
     fixture_set_running(&s, SELF, false);
-    fixture_check(&s, SELF);
-    ck_assert_int_eq(order(GROUP_CMD_CONFIRM_STOPPED, SELF), BATON_OK);
-    fixture_pass(&s, 100);
-    store(1, SELF); /* The store answers again. */
+    fixture_check_status(&s, SELF);
+    ck_assert_int_eq(run_command(GROUP_CMD_CONFIRM_STOPPED, SELF), BATON_OK);
+    fixture_advance(&s, 100);
+    report_store_state(1, SELF); /* The store answers again. */
     fixture_expect_steps(&s, "release 2, release 2");
 }
 
-/* ---- What the others publish ---- */
+/* ---- Reports of other peers ---- */
 
 TEST(a_peers_report_is_shown_with_the_time_of_each_change)
 {
@@ -393,12 +399,12 @@ TEST(a_peers_report_is_shown_with_the_time_of_each_change)
     const struct group_node *n;
     int64_t changed_ms;
 
-    begin(SELF);
+    start_group(SELF);
     n = &s.group->node[0];
     changed_ms = s.now_ms;
-    publish(0, &member);
-    fixture_pass(&s, 1000);
-    publish(0, &member);
+    report_peer(0, &member);
+    fixture_advance(&s, 1000);
+    report_peer(0, &member);
     ck_assert_int_eq(s.group->peers->reported_wall_ms[0], 77);
     ck_assert(n->state_since_ms == changed_ms && n->health_since_ms == changed_ms);
     ck_assert_str_eq(n->state_why, "state");
@@ -407,20 +413,20 @@ TEST(a_peers_report_is_shown_with_the_time_of_each_change)
     ck_assert_int_eq(n->resource[0].status.state, GROUP_RESOURCE_FAILED);
     ck_assert(n->health->since_ms == changed_ms && n->health->seen_ms == changed_ms);
     ck_assert(n->health->resting && n->health->latency_us == 500 && n->health->value == 2.5);
-    publish(0, NULL);
+    report_peer(0, NULL);
     ck_assert(n->health->status == GROUP_UNKNOWN && n->health->since_ms == s.now_ms);
 }
 
 TEST(a_peer_that_serves_without_the_lease_has_ten_seconds_and_is_reported_once)
 {
-    begin(0);
-    publish(0, &active);
-    fixture_pass(&s, 20000);
-    store(2, 2);
-    fixture_pass(&s, 9000);
+    start_group(0);
+    report_peer(0, &active);
+    fixture_advance(&s, 20000);
+    report_store_state(2, 2);
+    fixture_advance(&s, 9000);
     fixture_expect(&s, "");
-    fixture_pass(&s, 20000);
-    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance] server01"), 1);
+    fixture_advance(&s, 20000);
+    ck_assert_int_eq(fixture_count_in_trace(&s, "[unexpected-instance] server01"), 1);
 }
 
 TEST(the_maintenance_of_a_peer_is_remembered_while_that_peer_is_off)
@@ -428,61 +434,61 @@ TEST(the_maintenance_of_a_peer_is_remembered_while_that_peer_is_off)
     struct group_member member = {
         .maintenance = "disks", .maintenance_since_ms = 5, .maintenance_until_ms = 60000};
 
-    begin(SELF);
-    publish(0, &member);
-    publish(2, &member);
-    publish(0, NULL);
-    publish(2, &standby);
+    start_group(SELF);
+    report_peer(0, &member);
+    report_peer(2, &member);
+    report_peer(0, NULL);
+    report_peer(2, &standby);
     ck_assert_str_eq(s.memory.maintenance[0], "disks");
     ck_assert_str_eq(s.memory.maintenance[2], "");
-    fixture_pass(&s, 40000);
+    fixture_advance(&s, 40000);
     ck_traced("[maintenance-end] server01");
 }
 
 /* ---- Restarts ---- */
 
-/* The journal is empty, names this node, or names another one. */
-TEST_EACH(a_service_that_may_be_ours_goes_on_until_the_store_has_had_its_time, 3)
+/* Cases: the journal is empty, names this node as the owner, or names another node. */
+TEST_EACH(possibly_owned_service_keeps_running_while_waiting_for_the_store, 3)
 {
     if (_i > 0) {
-        begin(_i);
+        start_group(_i);
     }
     fixture_set_running(&s, SELF, true);
     fixture_boot(&s);
-    fixture_check(&s, SELF);
+    fixture_check_status(&s, SELF);
     ck_assert_int_eq(s.group->peers->owner, GROUP_NOBODY);
-    ck_assert_int_eq(order(GROUP_CMD_FAILOVER, 0), BATON_REFUSED);
-    ck_assert_int_eq(group_may(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
-    ck_contains(error.text, "the lease store has not answered yet");
-    prove(0, false);
-    ck_assert_int_eq(ms_until(GROUP_STEP_STOP), _i < 2 ? s.rules.settle_ms : 0);
+    ck_assert_int_eq(run_command(GROUP_CMD_FAILOVER, 0), BATON_REFUSED);
+    ck_assert_int_eq(group_check_takeover_allowed(s.group, 0, FSM_PROMOTE, &error), BATON_REFUSED);
+    ck_contains(error.text, "etcd has not answered yet");
+    report_lease(0, false);
+    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_STOP), _i < 2 ? s.rules.settle_ms : 0);
 }
 
 TEST_EACH(
     a_free_lease_is_taken_for_a_running_service_and_only_a_former_owner_stops_if_that_fails, 2)
 {
     if (_i == 1) {
-        begin(SELF);
+        start_group(SELF);
     }
     fixture_set_running(&s, SELF, true);
     s.store_outcome = GROUP_FAIL;
-    boot(_i, GROUP_NOBODY);
-    fixture_pass(&s, 9000);
-    ck_assert_int_eq(fixture_serves(&s, SELF), _i == 0);
-    ck_assert_int_eq(fixture_count(&s, "which it can't take up"), _i == 0);
-    store(2, 0);
-    fixture_pass(&s, 2000);
-    ck_assert(fixture_stopped(&s, SELF));
-    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance]"), 2 - _i);
+    restart_group(_i, GROUP_NOBODY);
+    fixture_advance(&s, 9000);
+    ck_assert_int_eq(fixture_is_running(&s, SELF), _i == 0);
+    ck_assert_int_eq(fixture_count_in_trace(&s, "and can't become the owner"), _i == 0);
+    report_store_state(2, 0);
+    fixture_advance(&s, 2000);
+    ck_assert(fixture_is_stopped(&s, SELF));
+    ck_assert_int_eq(fixture_count_in_trace(&s, "[unexpected-instance]"), 2 - _i);
 }
 
-TEST(a_grant_that_this_node_has_missed_ends_its_right_to_start_without_a_yes)
+TEST(missed_grant_makes_the_next_start_need_approval)
 {
     s.rules.ask = true;
-    begin(SELF);
+    start_group(SELF);
     fixture_set_running(&s, SELF, false);
-    boot(2, GROUP_NOBODY);
-    fixture_pass(&s, 60000);
+    restart_group(2, GROUP_NOBODY);
+    fixture_advance(&s, 60000);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_ASK);
 }
 
@@ -490,36 +496,36 @@ TEST(when_the_store_has_raised_its_epoch_the_better_node_goes_first)
 {
     struct group_member blocked = standby;
 
-    begin(2);
-    store(0, GROUP_NOBODY);
+    start_group(2);
+    report_store_state(0, GROUP_NOBODY);
     blocked.blocked = GROUP_BLOCKED_EPOCH;
-    publish(0, &blocked);
-    fixture_pass(&s, 20000);
+    report_peer(0, &blocked);
+    fixture_advance(&s, 20000);
     ck_assert_int_eq(group_can_take_over(s.group, NULL), GROUP_NO);
-    store(5, GROUP_NOBODY);
-    ck_assert_int_eq(ms_until(GROUP_STEP_GRANT), CANDIDATE_MS);
+    report_store_state(5, GROUP_NOBODY);
+    ck_assert_int_eq(measure_ms_until_step(GROUP_STEP_GRANT), CANDIDATE_MS);
 }
 
 TEST(a_lost_lease_is_no_reason_for_a_stop_once_the_node_was_clear)
 {
-    begin(SELF);
-    store(2, 0);
-    fixture_pass(&s, 1000);
-    order(GROUP_CMD_PAUSE, GROUP_NOBODY);
-    publish(0, &(struct group_member){.state = FSM_DEGRADED, .running = GROUP_NO});
+    start_group(SELF);
+    report_store_state(2, 0);
+    fixture_advance(&s, 1000);
+    run_command(GROUP_CMD_PAUSE, GROUP_NOBODY);
+    report_peer(0, &(struct group_member){.state = FSM_DEGRADED, .running = GROUP_NO});
     fixture_set_running(&s, SELF, true);
-    fixture_pass(&s, 10000);
-    ck_assert(fixture_serves(&s, SELF));
-    ck_traced("in a pause only its guardian stops it");
-    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance]"), 1);
-    order(GROUP_CMD_RESUME, GROUP_NOBODY);
-    fixture_pass(&s, 1000);
-    ck_assert(fixture_stopped(&s, SELF));
+    fixture_advance(&s, 10000);
+    ck_assert(fixture_is_running(&s, SELF));
+    ck_traced("during a pause only baton-guardian stops it");
+    ck_assert_int_eq(fixture_count_in_trace(&s, "[unexpected-instance]"), 1);
+    run_command(GROUP_CMD_RESUME, GROUP_NOBODY);
+    fixture_advance(&s, 1000);
+    ck_assert(fixture_is_stopped(&s, SELF));
 }
 
-/* ---- By chance ---- */
+/* ---- Random events ---- */
 
-static void do_anything(int what, int how)
+static void apply_random_event(int what, int how)
 {
     struct fixture_node *n = &s.node[SELF];
     bool *faults[] = {&n->stop_fails, &n->start_fails, &n->start_hangs, &n->up, &s.journal_full};
@@ -529,17 +535,17 @@ static void do_anything(int what, int how)
     how /= 3;
     switch (what % 12) {
     case 0:
-        store(s.group->epoch + 1, node);
+        report_store_state(s.group->epoch + 1, node);
         break;
     case 1:
-        store(s.group->epoch, GROUP_NOBODY);
+        report_store_state(s.group->epoch, GROUP_NOBODY);
         break;
     case 2:
     case 3:
-        prove(how % 4 * 10000, node == 0);
+        report_lease(how % 4 * 10000, node == 0);
         break;
     case 4:
-        publish(node, members[how % 4]);
+        report_peer(node, members[how % 4]);
         break;
     case 5:
         fixture_set_running(&s, SELF, how % 2);
@@ -548,10 +554,10 @@ static void do_anything(int what, int how)
         *faults[how % 5] = !*faults[how % 5];
         break;
     case 7:
-        order((enum group_command)(how % GROUP_CMD_DRILL), node);
+        run_command((enum group_command)(how % GROUP_CMD_DRILL), node);
         break;
     case 8:
-        fixture_verdict(&s, SELF, (enum group_answer)(how % 3), "a verdict");
+        fixture_set_health(&s, SELF, (enum group_answer)(how % 3), "a verdict");
         fixture_propose(&s, node, FSM_PROMOTE, "a policy", NULL);
         break;
     case 9:
@@ -559,16 +565,16 @@ static void do_anything(int what, int how)
         s.write_ms = 100 * node;
         break;
     case 10:
-        fixture_remediation(&s, SELF, how % 3, NULL);
+        fixture_remediate(&s, SELF, how % 3, NULL);
         break;
     default:
-        boot(s.group->epoch, s.group->peers->owner);
+        restart_group(s.group->epoch, s.group->peers->owner);
     }
 }
 
-TEST(whatever_came_before_a_node_without_the_lease_ends_stopped)
+TEST(node_without_the_lease_ends_stopped_after_any_random_events)
 {
-    const char *count = getenv("BATON_STORIES");
+    const char *count = getenv("BATON_RANDOM_RUNS");
 
     for (int round = 0; round < (count != NULL ? atoi(count) : 1000 / ONE_IN); round++) {
         unsigned seed = (unsigned)round;
@@ -576,21 +582,21 @@ TEST(whatever_came_before_a_node_without_the_lease_ends_stopped)
         group_free(s.group);
         set_up();
         s.steps_in_trace = true;
-        begin(round % 2);
+        start_group(round % 2);
         for (int i = 0; i < 25 && !s.spins && s.group->blocked != GROUP_BLOCKED_FROZEN; i++) {
             int what = rand_r(&seed);
 
             fixture_trace(&s, "-- event %d\n", what % 12);
-            do_anything(what, rand_r(&seed));
-            fixture_pass(&s, 50 * (rand_r(&seed) % (i % 3 == 0 ? 200 : 8)));
+            apply_random_event(what, rand_r(&seed));
+            fixture_advance(&s, 50 * (rand_r(&seed) % (i % 3 == 0 ? 200 : 8)));
         }
         s.node[SELF].up = true;
         s.node[SELF].stop_fails = false;
-        publish(0, &active);
-        store(s.group->epoch + 1, 0);
-        fixture_pass(&s, 35000);
+        report_peer(0, &active);
+        report_store_state(s.group->epoch + 1, 0);
+        fixture_advance(&s, 35000);
         ck_assert_msg(
-            fixture_stopped(&s, SELF) && !s.spins && s.group->blocked != GROUP_BLOCKED_FROZEN,
+            fixture_is_stopped(&s, SELF) && !s.spins && s.group->blocked != GROUP_BLOCKED_FROZEN,
             "round %d:\n%s", round,
             s.trace + (strlen(s.trace) > 2500 ? strlen(s.trace) - 2500 : 0));
     }
@@ -607,27 +613,27 @@ TEST(a_peer_is_clear_only_of_the_resources_that_it_has)
     struct group_member member = standby;
     struct group_rules longer;
 
-    begin(0);
+    start_group(0);
     member.belief_scope = s.group->node[SELF].belief_scope;
-    publish(2, &member);
-    ck_assert(group_is_clear(&s.group->node[2]));
+    report_peer(2, &member);
+    ck_assert(group_is_confirmed_stopped(&s.group->node[2]));
     longer = s.rules;
     add_resource(&longer);
     ck_assert_int_eq(group_set_rules(s.group, &longer, NULL), BATON_OK);
-    ck_assert(!group_is_clear(&s.group->node[2]));
-    ck_assert(!group_is_clear(&s.group->node[SELF]));
+    ck_assert(!group_is_confirmed_stopped(&s.group->node[2]));
+    ck_assert(!group_is_confirmed_stopped(&s.group->node[SELF]));
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
-    ck_assert(group_is_clear(&s.group->node[2]));
+    ck_assert(group_is_confirmed_stopped(&s.group->node[2]));
 }
 
 TEST(a_standby_that_is_not_clear_never_stops_an_unhealthy_owner)
 {
     struct group_member unhealthy = active;
 
-    begin(0);
+    start_group(0);
     unhealthy.healthy = GROUP_NO;
-    publish(0, &unhealthy);
+    report_peer(0, &unhealthy);
     add_resource(&s.rules);
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
-    ck_assert(!decision_acts(group_decision(s.group)));
+    ck_assert(!decision_begins_operation(group_current_decision(s.group)));
 }

@@ -1,5 +1,6 @@
-/* A group among peers, where a story in tests/scenario/peers can't reach: events in an order that
- * no fault brings about, the words of a refusal, and bugs. The simulated world sets the stage. */
+/* Tests a group in peer mode, in cases that the scenarios in tests/scenario/peers can't reach:
+ * event orders that no fault produces, the text of refusals, and simulated bugs. The simulator
+ * provides the initial state. */
 #include "engine/controller/internal.h"
 #include "engine/group/owner/lease.h"
 #include "fixtures/simulated/fixture_site.h"
@@ -12,13 +13,13 @@
 #include <string.h>
 
 static struct site site;
-static struct run_peers peers;
+static struct sim_peers peers;
 static struct scenario *scenario;
 static struct run *run;
 static struct baton_error error;
 static bool with_guardians = true;
 
-/* ---- The stage ---- */
+/* ---- Set-up ---- */
 
 static void tear_down(void)
 {
@@ -28,8 +29,8 @@ static void tear_down(void)
     scenario = NULL;
 }
 
-/* `list`: that of a scenario. */
-static void begin(int n_nodes, const char *list)
+/* Creates a simulation. `list` is the Lua body of its scenario. */
+static void start_simulation(int n_nodes, const char *list)
 {
     struct run_setup setup = {
         .group = "mail", .site = &site, .peers = &peers, .load = mail_policy_load, .seed = 1};
@@ -37,7 +38,7 @@ static void begin(int n_nodes, const char *list)
 
     tear_down();
     site = mail_site("mail", n_nodes, true);
-    peers = (struct run_peers){.times = lease_times_default(), .guardian = with_guardians};
+    peers = (struct sim_peers){.times = lease_times_default(), .guardian = with_guardians};
     snprintf(text, sizeof text, "return scenario 'a story' { %s }", list);
     ck_assert_msg(
         scenario_read("a.lua", text, strlen(text), &site, &scenario, &error) == BATON_OK, "%s",
@@ -56,25 +57,25 @@ static bool step_until(int64_t until_ms)
     return more;
 }
 
-static void pass_to(int64_t ms)
+static void run_until_ms(int64_t ms)
 {
     while (step_until(ms)) {
     }
-    ck_assert_int_eq(run_sim(run)->count.two_blamed_ms, 0);
+    ck_assert_int_eq(run_get_simulator(run)->count.split_brain_blamed_ms, 0);
 }
 
 #define until(condition)                                                                           \
     while (!(condition) &&                                                                         \
            (step_until(200000) || (print_timeline(), ck_abort_msg("never " #condition), false)))
 
-static struct controller *at(int node)
+static struct controller *get_controller(int node)
 {
-    return run_controller_at(run, node);
+    return run_get_daemon_controller(run, node);
 }
 
 static struct group *group_of(int node)
 {
-    return at(node)->group;
+    return get_controller(node)->group;
 }
 
 static int64_t now_ms(void)
@@ -82,18 +83,18 @@ static int64_t now_ms(void)
     return run_now_ms(run);
 }
 
-static bool serves(int node)
+static bool is_serving(int node)
 {
-    return sim_serves(run_sim(run), node);
+    return sim_is_node_serving(run_get_simulator(run), node);
 }
 
-/* In a line of the timeline, by the Baton of that node. */
-static bool said(int node, const char *part)
+/* Returns true if the batond of `node` logged a timeline entry that contains `part`. */
+static bool has_logged(int node, const char *part)
 {
     const struct run_entry *entry;
 
-    for (int i = run_entries(run, &entry); i-- > 0;) {
-        if (entry[i].baton == node && strstr(entry[i].text, part) != NULL) {
+    for (int i = run_get_timeline_entries(run, &entry); i-- > 0;) {
+        if (entry[i].peer == node && strstr(entry[i].text, part) != NULL) {
             return true;
         }
     }
@@ -104,55 +105,56 @@ static void print_timeline(void)
 {
     const struct run_entry *entry;
 
-    for (int i = 0, n = run_entries(run, &entry); i < n; i++) {
-        printf("%6lld %d %s\n", (long long)entry[i].at_ms, entry[i].baton + 1, entry[i].text);
+    for (int i = 0, n = run_get_timeline_entries(run, &entry); i < n; i++) {
+        printf("%6lld %d %s\n", (long long)entry[i].at_ms, entry[i].peer + 1, entry[i].text);
     }
     fflush(stdout);
 }
 
-#define ck_said(node, part)                                                                        \
-    ck_assert_msg(said(node, part) || (print_timeline(), false), "no %s", part)
+#define ck_logged(node, part)                                                                      \
+    ck_assert_msg(has_logged(node, part) || (print_timeline(), false), "no %s", part)
 
-/* server01 owns the group and serves, at 20 s. */
-static void normal(const char *list)
+/* Runs a simulation for 20 s, after which server01 owns the group and serves. */
+static void start_with_server01_active(const char *list)
 {
-    begin(2, list);
-    pass_to(20000);
-    ck_assert(serves(0) && group_of(0)->owner == 0);
+    start_simulation(2, list);
+    run_until_ms(20000);
+    ck_assert(is_serving(0) && group_of(0)->owner == 0);
 }
 
-static void to_server02(void)
+static void start_with_server02_active(void)
 {
-    normal("at(21, failover { to = 'server02' })");
-    pass_to(24000);
-    ck_assert(serves(1));
+    start_with_server01_active("at(21, failover { to = 'server02' })");
+    run_until_ms(24000);
+    ck_assert(is_serving(1));
     ck_assert_int_eq(group_of(0)->node[0].state, FSM_STANDBY);
-    ck_assert_int_eq(group_of(0)->n_moves + group_of(1)->n_moves, 0); /* an operator's is free */
+    /* an operator's move is not counted */
+    ck_assert_int_eq(group_of(0)->n_moves + group_of(1)->n_moves, 0);
 }
 
-/* server02 has asked the store for the baton, and has no answer yet. */
-static void ask_for_grant(void)
+/* Runs until server02 has requested ownership from the store and awaits the response. */
+static void run_until_grant_requested(void)
 {
-    normal("at(21, crash 'server01')");
-    until(grant_under_way(at(1)) && !at(1)->keeper->grant.arming);
+    start_with_server01_active("at(21, crash 'server01')");
+    until(grant_is_changing_owner(get_controller(1)) && !get_controller(1)->keeper->grant.arming);
 }
 
-/* server01 has asked the store to pass the baton on, and has no answer yet. */
-static void ask_to_pass(void)
+/* Runs until server01 has requested the store to pass the lease on, and awaits the response. */
+static void run_until_pass_requested(void)
 {
-    normal("at(21, failover { to = 'server02' })");
-    until(grant_under_way(at(0)));
+    start_with_server01_active("at(21, failover { to = 'server02' })");
+    until(grant_is_changing_owner(get_controller(0)));
 }
 
-/* ---- Events, straight into a group ---- */
+/* ---- Events fed directly into a group ---- */
 
-static enum baton_err feed(int node, struct group_event event)
+static enum baton_err feed_event(int node, struct group_event event)
 {
     event.now_ms = now_ms();
-    return controller_take(at(node), &event, &error);
+    return controller_pass_event_to_group(get_controller(node), &event, &error);
 }
 
-static enum baton_err order(int by, enum group_command command, int node)
+static enum baton_err run_command(int by, enum group_command command, int node)
 {
     struct group_event event = {.kind = GROUP_EV_OPERATOR};
 
@@ -160,10 +162,10 @@ static enum baton_err order(int by, enum group_command command, int node)
     event.u.operator.node = node;
     event.u.operator.by = "root";
     event.u.operator.reason = "a test";
-    return feed(by, event);
+    return feed_event(by, event);
 }
 
-static void snapshot(int node, int64_t epoch, int owner, bool mine)
+static void feed_store_snapshot(int node, int64_t epoch, int owner, bool mine)
 {
     struct group_event event = {.kind = GROUP_EV_STORE};
 
@@ -173,35 +175,35 @@ static void snapshot(int node, int64_t epoch, int owner, bool mine)
     event.u.store.mine = mine;
     event.u.store.how = GROUP_MOVE_FAILOVER;
     event.u.store.why = "a test";
-    feed(node, event);
+    feed_event(node, event);
 }
 
-/* For so long from now on; 0: the lease is gone. */
-static void proven(int node, int64_t ms)
+/* Reports the lease as valid for `ms` from now; 0 means that the lease is lost. */
+static void report_lease(int node, int64_t ms)
 {
-    feed(
+    feed_event(
         node, (struct group_event){GROUP_EV_PROVEN, .u.proven.stop_at_ms = ms ? now_ms() + ms : 0});
 }
 
-static enum baton_err ask_consent(int node, int owner, int64_t epoch)
+static enum baton_err request_consent(int node, int owner, int64_t epoch)
 {
     struct group_event event = {.kind = GROUP_EV_CONSENT};
 
     event.u.consent.until_ms = now_ms() + 10000;
     event.u.consent.epoch = epoch;
     event.u.consent.owner = owner;
-    return feed(node, event);
+    return feed_event(node, event);
 }
 
-/* In the place of the store. */
-static void answer_grant(int node, enum group_outcome outcome)
+/* Ends the pending grant with `outcome`, in place of the store. */
+static void complete_grant(int node, enum group_outcome outcome)
 {
     struct group_event event = {.kind = GROUP_EV_STEP_ENDED};
 
-    event.u.step_ended.ref = at(node)->keeper->grant.step->ref;
+    event.u.step_ended.ref = get_controller(node)->keeper->grant.step->ref;
     event.u.step_ended.outcome = outcome;
     event.u.step_ended.detail = "as the test says";
-    feed(node, event);
+    feed_event(node, event);
 }
 
 #define ck_refused(call, why)                                                                      \
@@ -210,487 +212,512 @@ static void answer_grant(int node, enum group_outcome outcome)
         ck_assert_msg(strstr(error.text, why) != NULL, "%s", error.text);                          \
     } while (0)
 
-/* ---- What runs an unexpected instance ---- */
+/* ---- Unexpected instances ---- */
 
-static void guardians_work(bool work)
+static void set_guardians_enabled(bool work)
 {
-    run_sim(run)->inside->setup.guardian = work;
+    run_get_simulator(run)->inside->setup.guardian = work;
 }
 
-static bool gets_clients(int node)
+static bool is_routed_to(int node)
 {
-    return group_serves_here(group_of(node), group_of(node)->now_ms);
+    return group_is_serving_locally(group_of(node), group_of(node)->now_ms);
 }
 
 FIXTURE(.tear_down = tear_down)
 
-TEST(a_load_balancer_is_sent_to_one_server_at_most_and_not_to_one_that_stops)
+TEST(load_balancer_is_routed_to_at_most_one_node_and_never_to_a_stopping_one)
 {
-    begin(2, "running { 'server01' }, at(60, failover()), ends(100)");
-    pass_to(50000);
-    ck_assert(gets_clients(0) && !gets_clients(1));
-    ck_assert(!group_serves_here(group_of(0), group_of(0)->peers->stop_at_ms));
+    start_simulation(2, "running { 'server01' }, at(60, failover()), ends(100)");
+    run_until_ms(50000);
+    ck_assert(is_routed_to(0) && !is_routed_to(1));
+    ck_assert(!group_is_serving_locally(group_of(0), group_of(0)->peers->stop_at_ms));
     while (step_until(90000)) {
-        ck_assert(!gets_clients(0) || (serves(0) && !gets_clients(1)));
+        ck_assert(!is_routed_to(0) || (is_serving(0) && !is_routed_to(1)));
     }
-    ck_assert(gets_clients(1));
+    ck_assert(is_routed_to(1));
 }
 
-TEST(one_failing_probe_takes_the_clients_away_only_if_it_is_the_owners_own)
+TEST(single_failing_probe_diverts_clients_only_if_it_is_an_owner_probe)
 {
     struct group *g;
 
-    begin(2, "running { 'server01' }, ends(100)");
-    pass_to(50000);
+    start_simulation(2, "running { 'server01' }, ends(100)");
+    run_until_ms(50000);
     g = group_of(0);
     ck_assert_int_ge(g->rules.n_probes, 2);
     g->rules.probe[0].own = g->rules.probe[1].own = true;
     g->rules.probe[0].on = g->rules.probe[1].on = GROUP_ON_ALL;
     g->node[0].health[0].status = GROUP_FAIL;
-    ck_assert(gets_clients(0));
+    ck_assert(is_routed_to(0));
     g->rules.probe[0].on = GROUP_ON_OWNER;
-    ck_assert(!gets_clients(0));
+    ck_assert(!is_routed_to(0));
 }
 
-TEST(what_serves_goes_on_while_the_free_baton_cannot_be_taken_up)
+TEST(running_service_continues_while_the_free_lease_cannot_be_acquired)
 {
-    begin(2, "");
-    guardians_work(false);
-    pass_to(20000);
-    ck_assert(serves(0) && !serves(1));
-    ck_said(0, "server01 runs an unexpected instance, which it can't take up");
+    start_simulation(2, "");
+    set_guardians_enabled(false);
+    run_until_ms(20000);
+    ck_assert(is_serving(0) && !is_serving(1));
+    ck_logged(0, "server01 runs an unexpected instance, and can't become the owner");
     ck_refused(
-        order(1, GROUP_CMD_FAILOVER, 1),
-        "server01 serves, and nobody owns the group: its own Baton takes it up or stops it");
-    guardians_work(true);
-    pass_to(80000);
-    ck_said(0, "server01 owns the group with epoch 1");
-    ck_assert_int_eq(run_figures(run).outage_ms, 0);
+        run_command(1, GROUP_CMD_FAILOVER, 1),
+        "server01 serves, and nobody owns the group: its own batond will acquire the group or stop "
+        "the service");
+    set_guardians_enabled(true);
+    run_until_ms(80000);
+    ck_logged(0, "server01 owns the group with epoch 1");
+    ck_assert_int_eq(run_statistics(run).outage_ms, 0);
 }
 
-TEST(the_best_node_goes_first_when_what_served_without_the_baton_stops)
+TEST(best_node_goes_first_when_an_instance_without_the_lease_stops)
 {
-    begin(
+    start_simulation(
         3, "running { 'server03' }, at(21, bring_down('server03', 'address'), "
            "bring_down('server03', 'service:postfix'))");
-    guardians_work(false);
-    pass_to(20000);
-    guardians_work(true);
-    pass_to(30000);
-    ck_assert(serves(0));
-    ck_assert(!said(1, "→ FailingOver"));
+    set_guardians_enabled(false);
+    run_until_ms(20000);
+    set_guardians_enabled(true);
+    run_until_ms(30000);
+    ck_assert(is_serving(0));
+    ck_assert(!has_logged(1, "→ FailingOver"));
 }
 
-TEST(what_serves_without_the_baton_stops_before_the_others_hear_no_more_of_it)
+TEST(instance_without_the_lease_stops_before_its_peer_report_expires)
 {
-    begin(2, "at(20, cut('server01', 'store'))");
-    guardians_work(false);
-    pass_to(20000);
-    guardians_work(true);
-    until(serves(1));
-    ck_assert_int_eq(run_figures(run).two_ms + serves(0), 0);
-    ck_said(0, "server01 runs an unexpected instance: the active node may still serve");
+    start_simulation(2, "at(20, cut('server01', 'store'))");
+    set_guardians_enabled(false);
+    run_until_ms(20000);
+    set_guardians_enabled(true);
+    until(is_serving(1));
+    ck_assert_int_eq(run_statistics(run).split_brain_ms + is_serving(0), 0);
+    ck_logged(0, "server01 runs an unexpected instance: the active node might still serve");
 }
 
-TEST(nobody_starts_it_before_whoever_serves_had_time_to_say_so)
+TEST(no_start_before_a_serving_peer_had_time_to_report)
 {
-    begin(2, "at(0, cut('server01', 'store'))");
-    pass_to(1500);
+    start_simulation(2, "at(0, cut('server01', 'store'))");
+    run_until_ms(1500);
     ck_refused(
-        order(1, GROUP_CMD_FAILOVER, 1),
+        run_command(1, GROUP_CMD_FAILOVER, 1),
         "Baton is still starting: another node may serve already, and would report that within");
-    pass_to(30000);
-    ck_said(1, "server01 is not confirmed stopped: its Baton is silent");
-    ck_assert(!serves(1));
-    ck_assert_int_eq(order(1, GROUP_CMD_FAILOVER, 1), BATON_OK);
-    until(serves(1));
-    ck_assert_int_eq(run_figures(run).two_ms + serves(0), 0);
+    run_until_ms(30000);
+    ck_logged(1, "server01 is not confirmed stopped: the node's batond is not responding");
+    ck_assert(!is_serving(1));
+    ck_assert_int_eq(run_command(1, GROUP_CMD_FAILOVER, 1), BATON_OK);
+    until(is_serving(1));
+    ck_assert_int_eq(run_statistics(run).split_brain_ms + is_serving(0), 0);
 }
 
-TEST(another_node_that_serves_unasked_is_told_of_and_left_to_its_baton)
+TEST(unexpected_instance_on_a_peer_is_reported_and_left_to_its_batond)
 {
     with_guardians = false;
-    normal("at(21, action_fails 'address.delete', bring_up('server02', 'address'))");
+    start_with_server01_active(
+        "at(21, action_fails 'address.delete', bring_up('server02', 'address'))");
     with_guardians = true;
-    pass_to(61000);
-    ck_said(0, "(server01 is active): its own Baton should have stopped it");
-    ck_assert(serves(0));
+    run_until_ms(61000);
+    ck_logged(0, "(server01 is active): its own batond should have stopped it");
+    ck_assert(is_serving(0));
 }
 
 /* ---- Refusals ---- */
 
-TEST(nobody_takes_a_baton_that_a_stranger_holds)
+TEST(lease_of_an_unknown_node_is_not_taken)
 {
-    normal("");
-    snapshot(1, 2, GROUP_STRANGER, false);
+    start_with_server01_active("");
+    feed_store_snapshot(1, 2, GROUP_UNKNOWN_OWNER, false);
     ck_refused(
-        group_may(group_of(1), 1, FSM_PROMOTE, &error),
-        "the baton is held by a node that is not in this configuration: its own Baton decides");
+        group_check_takeover_allowed(group_of(1), 1, FSM_PROMOTE, &error),
+        "the group is owned by a node that is not in this configuration: its own batond decides");
 }
 
 TEST(nothing_is_stopped_for_a_move_that_the_store_would_refuse)
 {
     struct group_event event = {.kind = GROUP_EV_PROVEN};
 
-    normal("");
+    start_with_server01_active("");
     event.u.proven.stop_at_ms = now_ms() + 4000;
     event.u.proven.refusal = "database space exceeded";
-    feed(0, event);
+    feed_event(0, event);
     ck_refused(
-        order(0, GROUP_CMD_FAILOVER, 1),
-        "nothing can be written to the lease store: database space exceeded");
+        run_command(0, GROUP_CMD_FAILOVER, 1),
+        "because etcd rejects writes: database space exceeded");
 }
 
-TEST(what_is_another_batons_is_refused_with_its_name)
+TEST(command_for_another_batond_is_refused_with_its_name)
 {
-    to_server02();
-    ck_refused(group_may(group_of(0), 0, FSM_RECLAIM, &error), "server02 owns the group: its own");
-    ck_refused(order(0, GROUP_CMD_FAILBACK, GROUP_NOBODY), "server02 owns the group: its own");
-    ck_refused(group_may_remediation(group_of(0), 1, 0, &error), "server02 is managed by its own");
+    start_with_server02_active();
     ck_refused(
-        order(0, GROUP_CMD_MAINTENANCE, 1), "managed by its own Baton: run the command there");
+        group_check_takeover_allowed(group_of(0), 0, FSM_RECLAIM, &error),
+        "server02 owns the group: its own");
     ck_refused(
-        order(0, GROUP_CMD_CONFIRM_STOPPED, 1), "with a lease store nobody has to be confirmed");
+        run_command(0, GROUP_CMD_FAILBACK, GROUP_NOBODY), "server02 owns the group: its own");
+    ck_refused(
+        group_check_remediation_allowed(group_of(0), 1, 0, &error),
+        "server02 is managed by its own");
+    ck_refused(
+        run_command(0, GROUP_CMD_MAINTENANCE, 1),
+        "managed by its own batond: run the command there");
+    ck_refused(
+        run_command(0, GROUP_CMD_CONFIRM_STOPPED, 1), "confirm-stopped is not needed in peer mode");
 }
 
-TEST(what_an_operator_orders_from_an_unfit_owner_counts_as_no_failover)
+TEST(operator_move_from_an_unhealthy_owner_is_not_a_failover)
 {
-    normal("");
-    feed(
+    start_with_server01_active("");
+    feed_event(
         0, (struct group_event){GROUP_EV_VERDICT,
                                 .u.verdict = {.healthy = GROUP_NO, .why = "a test"}});
-    ck_assert_int_eq(order(0, GROUP_CMD_FAILOVER, 1), BATON_OK);
-    ck_assert_int_eq(group_grant_kind(group_of(0)), GROUP_MOVE_MANUAL);
+    ck_assert_int_eq(run_command(0, GROUP_CMD_FAILOVER, 1), BATON_OK);
+    ck_assert_int_eq(group_get_move_kind_for_new_owner(group_of(0)), GROUP_MOVE_MANUAL);
 }
 
-TEST(without_the_store_nothing_is_passed_on)
+TEST(lease_is_not_passed_on_while_the_store_is_unreachable)
 {
-    normal("");
-    group_of(0)->peers->consent_ms = now_ms() + 4000; /* it goes on by that */
+    start_with_server01_active("");
+    group_of(0)->peers->consent_ms = now_ms() + 4000; /* the node serves by consent only */
     group_of(0)->peers->lease_ms = now_ms();
-    ck_refused(order(0, GROUP_CMD_FAILOVER, 1), "the lease store is out of reach");
+    ck_refused(run_command(0, GROUP_CMD_FAILOVER, 1), "etcd is unreachable");
 }
 
-TEST(an_alarm_told_to_the_wrong_baton_says_whom_to_tell)
+TEST(alarm_sent_to_the_wrong_peer_is_answered_with_advice)
 {
     struct controller_alert alert = {.down = true, .by = "prometheus", .name = "", .text = ""};
-    struct controller_alert_answer answer;
+    struct controller_alert_reply answer;
 
-    normal("");
+    start_with_server01_active("");
     group_of(1)->rules.alert_failover = true;
-    controller_alert(at(1), &alert, &answer);
-    ck_assert_msg(strstr(answer.text, "send alarms to all Batons"), "%s", answer.text);
+    controller_handle_external_alarm(get_controller(1), &alert, &answer);
+    ck_assert_msg(
+        strstr(answer.text, "send alarms to the batond of every node"), "%s", answer.text);
 }
 
-TEST(a_node_with_another_configuration_is_not_fit_and_says_why)
+TEST(node_with_a_different_configuration_is_degraded_with_a_reason)
 {
     struct group_event event = {.kind = GROUP_EV_PROVEN};
 
-    normal("");
+    start_with_server01_active("");
     event.u.proven.stop_at_ms = group_of(1)->peers->lease_ms;
     event.u.proven.difference = "its configuration differs from server01's";
-    feed(1, event);
+    feed_event(1, event);
     ck_assert_int_eq(group_of(1)->node[1].state, FSM_DEGRADED);
     ck_assert_str_eq(group_of(1)->node[1].health_why, event.u.proven.difference);
 }
 
-TEST(a_node_with_another_configuration_refuses_to_take_a_free_baton)
+TEST(node_with_a_different_configuration_refuses_a_free_lease)
 {
     struct group_event event = {.kind = GROUP_EV_PROVEN};
 
-    normal("");
+    start_with_server01_active("");
     event.u.proven.stop_at_ms = group_of(1)->peers->lease_ms;
     event.u.proven.difference = "its configuration differs";
-    feed(1, event);
-    snapshot(1, group_of(1)->epoch, GROUP_NOBODY, false);
-    ck_refused(order(1, GROUP_CMD_FAILOVER, 1), "takes no baton: its configuration differs");
+    feed_event(1, event);
+    feed_store_snapshot(1, group_of(1)->epoch, GROUP_NOBODY, false);
+    ck_refused(
+        run_command(1, GROUP_CMD_FAILOVER, 1),
+        "can't become the active node: its configuration differs");
 }
 
 TEST(a_target_in_maintenance_or_with_another_configuration_does_not_agree)
 {
     struct group_event event = {.kind = GROUP_EV_PROVEN};
 
-    normal("");
-    ck_assert_int_eq(order(1, GROUP_CMD_MAINTENANCE, 1), BATON_OK);
+    start_with_server01_active("");
+    ck_assert_int_eq(run_command(1, GROUP_CMD_MAINTENANCE, 1), BATON_OK);
     ck_assert_int_eq(group_can_take_over(group_of(1), &error), GROUP_NO);
     ck_assert_ptr_nonnull(strstr(error.text, "a test"));
     event.u.proven.stop_at_ms = group_of(1)->peers->lease_ms;
     event.u.proven.difference = "its configuration differs";
-    feed(1, event);
+    feed_event(1, event);
     ck_assert_int_eq(group_can_take_over(group_of(1), &error), GROUP_NO);
     ck_assert_str_eq(error.text, event.u.proven.difference);
 }
 
-TEST(what_another_baton_says_of_its_probes_is_shown)
+TEST(probe_results_of_a_peer_are_shown)
 {
     static struct group_member member = {
-        .state = FSM_STANDBY, .healthy = GROUP_YES, .rests = true, .n_probes = 1};
+        .state = FSM_STANDBY, .healthy = GROUP_YES, .unavailable = true, .n_probes = 1};
     const struct group_health *health;
 
-    normal("");
+    start_with_server01_active("");
     strcpy(member.probe[0].name, group_of(0)->rules.probe[0].name);
     strcpy(member.probe[0].detail, "no answer within 2 s");
     member.probe[0].status = member.probe[0].last = GROUP_FAIL;
     member.probe[0].run = 4;
-    feed(0, (struct group_event){GROUP_EV_MEMBER, .u.member = {.node = 1, .member = &member}});
+    feed_event(
+        0, (struct group_event){GROUP_EV_MEMBER, .u.member = {.node = 1, .member = &member}});
     health = &group_of(0)->node[1].health[0];
     ck_assert_int_eq(health->status, GROUP_FAIL);
     ck_assert_int_eq(health->run, 4);
     ck_assert_str_eq(health->detail, "no answer within 2 s");
-    feed(
+    feed_event(
         0, (struct group_event){GROUP_EV_VERDICT,
                                 .u.verdict = {.healthy = GROUP_NO, .why = "a test"}});
-    ck_refused(group_may(group_of(0), 1, FSM_PROMOTE, &error), "server02 is not tried now");
+    ck_refused(
+        group_check_takeover_allowed(group_of(0), 1, FSM_PROMOTE, &error),
+        "server02 is skipped as a target");
 }
 
 /* ---- Consent ---- */
 
-TEST(who_lost_it_and_was_stopped_consents_to_the_next_one)
+TEST(stopped_former_owner_consents_to_the_next_owner)
 {
-    normal("at(21, cut('server01', 'store')), at(41, restore_link('server01', 'store'))");
-    pass_to(46000);
-    ck_assert(serves(1));
-    ck_assert_msg(ask_consent(0, 1, 2) == BATON_OK, "%s", error.text);
-    ck_refused(ask_consent(0, 0, 1), "the baton was granted to server02 with epoch 2");
+    start_with_server01_active(
+        "at(21, cut('server01', 'store')), at(41, restore_link('server01', 'store'))");
+    run_until_ms(46000);
+    ck_assert(is_serving(1));
+    ck_assert_msg(request_consent(0, 1, 2) == BATON_OK, "%s", error.text);
+    ck_refused(request_consent(0, 0, 1), "ownership was granted to server02 with epoch 2");
 }
 
-TEST(consent_keeps_a_free_baton_untaken)
+TEST(consent_delays_taking_a_free_lease)
 {
-    normal("at(21, crash 'server01')");
-    pass_to(26000);
-    ck_assert_int_eq(ask_consent(1, 0, 1), BATON_OK);
-    pass_to(35500);
+    start_with_server01_active("at(21, crash 'server01')");
+    run_until_ms(26000);
+    ck_assert_int_eq(request_consent(1, 0, 1), BATON_OK);
+    run_until_ms(35500);
     ck_refused(
-        group_may(group_of(1), 1, FSM_PROMOTE, &error),
+        group_check_takeover_allowed(group_of(1), 1, FSM_PROMOTE, &error),
         "server02 waits 1 s more, because another node may still own the group");
-    pass_to(38500);
-    ck_assert(serves(1));
-    ck_refused(ask_consent(1, 0, 1), "server02 owns the group itself");
+    run_until_ms(38500);
+    ck_assert(is_serving(1));
+    ck_refused(request_consent(1, 0, 1), "server02 owns the group itself");
 }
 
-TEST(no_consent_while_a_grant_may_still_come_of_what_was_asked)
+TEST(no_consent_while_a_requested_grant_may_still_succeed)
 {
-    ask_for_grant();
-    ck_refused(ask_consent(1, 0, 1), "server02 is about to take the baton");
-    answer_grant(1, GROUP_UNKNOWN);
-    ck_refused(ask_consent(1, 0, 1), "asked the store for the baton, and does not know the result");
+    run_until_grant_requested();
+    ck_refused(request_consent(1, 0, 1), "server02 is about to take over the group");
+    complete_grant(1, GROUP_UNKNOWN);
+    ck_refused(
+        request_consent(1, 0, 1),
+        "has requested ownership from etcd, and does not know the result");
     until(group_of(1)->recorded_seq == group_of(1)->seq);
     ck_assert_msg(
-        ask_consent(1, 0, 2) == BATON_OK, "%s", error.text); /* somebody else has that one */
+        request_consent(1, 0, 2) == BATON_OK, "%s", error.text); /* epoch 2 went to another node */
 }
 
-TEST(no_consent_by_who_serves_or_whose_journal_lags_behind)
+TEST(no_consent_from_a_node_that_may_serve_or_whose_journal_lags)
 {
-    normal("");
+    start_with_server01_active("");
     group_of(1)->seq++;
-    ck_refused(ask_consent(1, 0, 1), "the journal of server02 lags behind");
+    ck_refused(request_consent(1, 0, 1), "server02 has journal records that are not on disk yet");
     group_of(1)->seq--;
     group_of(1)->node[1].belief = GROUP_MAY_RUN;
-    ck_refused(ask_consent(1, 0, 1), "server02 is not seen stopped");
+    ck_refused(request_consent(1, 0, 1), "server02 is not confirmed stopped");
 }
 
-TEST(who_had_the_consent_may_pass_the_baton_on_at_once)
+TEST(owner_with_consent_may_pass_the_lease_on_at_once)
 {
-    normal("at(21, failover { to = 'server02' })");
-    ck_assert_int_eq(ask_consent(1, 0, 1), BATON_OK);
-    pass_to(22000);
-    ck_assert(serves(1));
+    start_with_server01_active("at(21, failover { to = 'server02' })");
+    ck_assert_int_eq(request_consent(1, 0, 1), BATON_OK);
+    run_until_ms(22000);
+    ck_assert(is_serving(1));
 }
 
-TEST(a_baton_that_is_not_passed_waits_until_the_consent_is_over)
+TEST(lease_that_was_not_passed_on_waits_for_the_consent_to_expire)
 {
-    normal("");
-    ck_assert_int_eq(ask_consent(1, 0, 1), BATON_OK);
-    snapshot(1, 2, 1, true);
+    start_with_server01_active("");
+    ck_assert_int_eq(request_consent(1, 0, 1), BATON_OK);
+    feed_store_snapshot(1, 2, 1, true);
     ck_assert_int_eq(group_of(1)->owner, GROUP_NOBODY);
 }
 
-/* ---- Snapshots and answers in a strange order ---- */
+/* ---- Snapshots and responses in unusual order ---- */
 
-TEST(a_daemon_that_comes_back_waits_until_it_has_looked)
+TEST(restarted_daemon_waits_for_its_first_status_check)
 {
-    normal("at(21, kill_daemon('server01', { restart = 0 }))");
-    pass_to(21000);
-    proven(0, 4000);
-    snapshot(0, 1, 0, true);
+    start_with_server01_active("at(21, kill_daemon('server01', { restart = 0 }))");
+    run_until_ms(21000);
+    report_lease(0, 4000);
+    feed_store_snapshot(0, 1, 0, true);
     ck_assert_int_eq(group_of(0)->owner, GROUP_NOBODY);
 }
 
-TEST(the_guardian_stands_for_what_serves_until_its_lease_is_taken_up)
+TEST(guardian_covers_a_running_service_until_its_lease_is_reacquired)
 {
-    normal("at(20.5, cut('server01', 'store'), kill_daemon('server01', { restart = 0 }))");
-    pass_to(20600);
+    start_with_server01_active(
+        "at(20.5, cut('server01', 'store'), kill_daemon('server01', { restart = 0 }))");
+    run_until_ms(20600);
     group_of(0)->rules.settle_ms = 500;
-    snapshot(0, 1, 0, false);
-    pass_to(22000);
-    ck_assert(serves(0));
+    feed_store_snapshot(0, 1, 0, false);
+    run_until_ms(22000);
+    ck_assert(is_serving(0));
 }
 
-TEST(a_baton_whose_lease_is_gone_is_not_ours_again_by_a_late_snapshot)
+TEST(late_snapshot_does_not_restore_ownership_after_a_lost_lease)
 {
-    normal("");
-    proven(0, 0);
+    start_with_server01_active("");
+    report_lease(0, 0);
     ck_assert_int_eq(group_of(0)->owner, GROUP_NOBODY);
-    proven(0, 4000); /* of a new lease */
-    snapshot(0, 1, 0, true);
+    report_lease(0, 4000); /* a new lease */
+    feed_store_snapshot(0, 1, 0, true);
     ck_assert(group_of(0)->owner == GROUP_NOBODY && !group_of(0)->peers->mine);
 }
 
-TEST_EACH(a_grant_is_not_believed_if_its_lease_or_it_went_before_the_answer_came, 3)
+TEST_EACH(grant_is_ignored_if_it_or_its_lease_ended_before_the_response, 3)
 {
-    ask_for_grant();
+    run_until_grant_requested();
     if (_i == 0) {
-        proven(1, 0);
-        proven(1, 4000);
+        report_lease(1, 0);
+        report_lease(1, 4000);
     } else if (_i == 1) {
-        snapshot(1, 2, GROUP_NOBODY, false);
+        feed_store_snapshot(1, 2, GROUP_NOBODY, false);
     } else {
-        group_of(1)->peers->lease_ms = now_ms(); /* so long did the answer take */
+        group_of(1)->peers->lease_ms = now_ms(); /* the lease expired before the response */
     }
-    answer_grant(1, GROUP_OK);
+    complete_grant(1, GROUP_OK);
     ck_assert_int_eq(group_of(1)->owner, GROUP_NOBODY);
     ck_assert(_i == 2 || !group_of(1)->peers->mine);
 }
 
-TEST(a_refusal_for_a_lease_that_went_meanwhile_proves_nothing)
+TEST(refusal_for_a_lease_that_has_since_been_lost_is_ignored)
 {
-    ask_for_grant();
-    proven(1, 0);
-    proven(1, 4000);
-    answer_grant(1, GROUP_FAIL);
+    run_until_grant_requested();
+    report_lease(1, 0);
+    report_lease(1, 4000);
+    complete_grant(1, GROUP_FAIL);
     ck_assert(!group_of(1)->peers->refused);
 }
 
-TEST(the_snapshot_that_it_is_ours_comes_before_the_answer)
+TEST(snapshot_of_our_grant_may_arrive_before_the_response)
 {
-    ask_for_grant();
-    snapshot(1, 2, 1, true);
+    run_until_grant_requested();
+    feed_store_snapshot(1, 2, 1, true);
     ck_assert_int_eq(group_of(1)->owner, GROUP_NOBODY);
-    pass_to(now_ms() + 2000);
-    ck_assert(serves(1));
+    run_until_ms(now_ms() + 2000);
+    ck_assert(is_serving(1));
     ck_assert_int_eq(group_of(1)->epoch, 2);
     ck_assert_int_eq(group_of(1)->n_moves, 1);
 }
 
-TEST(what_was_taken_meanwhile_is_not_asked_for_nor_given_up)
+TEST(ownership_taken_meanwhile_is_neither_requested_nor_released)
 {
-    ask_for_grant();
+    run_until_grant_requested();
     group_of(1)->peers->owner = 0;
-    ck_assert_ptr_nonnull(peer_begin_step(group_of(1)));
-    ask_to_pass();
+    ck_assert_ptr_nonnull(peer_check_lease_before_step(group_of(1)));
+    run_until_pass_requested();
     group_of(0)->owner = GROUP_NOBODY;
-    answer_grant(0, GROUP_UNKNOWN);
+    complete_grant(0, GROUP_UNKNOWN);
     ck_assert_int_eq(group_of(0)->owner, GROUP_NOBODY);
 }
 
-TEST(a_grant_is_not_asked_for_once_its_lease_or_the_baton_has_gone)
+TEST(grant_is_not_requested_after_the_lease_or_ownership_is_lost)
 {
 
-    normal("at(21, crash 'server01')");
+    start_with_server01_active("at(21, crash 'server01')");
     until(group_is_busy(group_of(1)));
     group_of(1)->peers->lease_ms = now_ms();
-    pass_to(now_ms() + 100);
-    ck_said(1, "not requested: the baton or the lease has changed");
-    ask_to_pass();
+    run_until_ms(now_ms() + 100);
+    ck_logged(1, "step skipped: the owner or the etcd lease has changed");
+    run_until_pass_requested();
     group_of(0)->peers->mine = false;
-    ck_assert_ptr_nonnull(peer_begin_step(group_of(0)));
+    ck_assert_ptr_nonnull(peer_check_lease_before_step(group_of(0)));
 }
 
-TEST(the_store_refuses_to_pass_it_on_and_it_stays)
+TEST(owner_stays_if_the_store_refuses_to_pass_the_lease_on)
 {
-    ask_to_pass();
-    answer_grant(0, GROUP_FAIL);
+    run_until_pass_requested();
+    complete_grant(0, GROUP_FAIL);
     ck_assert_int_eq(group_of(0)->owner, 0);
 }
 
-TEST(nothing_at_all_is_heard_until_the_grant_is_overdue)
+TEST(grant_without_a_response_times_out)
 {
     struct controller *c;
 
-    ask_to_pass();
-    c = at(0);
-    world_cancel(c->world, c->keeper->grant.step->request);
-    pass_to(now_ms() + group_of(0)->rules.status_deadline_ms + 1000);
-    ck_said(0, "cancelled: grant on server02: timed out after ");
-    ck_assert(serves(1));
+    run_until_pass_requested();
+    c = get_controller(0);
+    world_cancel_io_request(c->world, c->keeper->grant.step->request);
+    run_until_ms(now_ms() + group_of(0)->rules.status_deadline_ms + 1000);
+    ck_logged(0, "cancelled: grant on server02: timed out after ");
+    ck_assert(is_serving(1));
 }
 
 TEST(the_store_names_another_owner_while_something_runs_here)
 {
-    normal("at(21, bring_down('server01', 'address'))");
+    start_with_server01_active("at(21, bring_down('server01', 'address'))");
     until(group_of(0)->move.kind != GROUP_MOVE_NONE);
-    snapshot(0, 2, 1, false);
+    feed_store_snapshot(0, 2, 1, false);
     ck_assert_int_eq(group_of(0)->owner, 1);
-    ck_said(0, "the store names another active node");
+    ck_logged(0, "etcd names another active node");
 }
 
-TEST(the_right_store_is_back_and_the_hold_ends)
+TEST(block_ends_when_the_store_has_the_expected_epoch_again)
 {
-    to_server02();
-    snapshot(0, 1, GROUP_NOBODY, false);
+    start_with_server02_active();
+    feed_store_snapshot(0, 1, GROUP_NOBODY, false);
     ck_assert_int_eq(group_of(0)->blocked, GROUP_BLOCKED_EPOCH);
-    snapshot(0, 2, 1, false);
+    feed_store_snapshot(0, 2, 1, false);
     ck_assert_int_eq(group_of(0)->blocked, GROUP_BLOCKED_NONE);
 }
 
-TEST(the_same_epoch_granted_to_another_node_is_not_the_one_that_was_known)
+TEST(same_epoch_granted_to_another_node_keeps_the_group_blocked)
 {
-    to_server02();
-    snapshot(1, 1, GROUP_NOBODY, false);
-    snapshot(1, 2, 0, false);
+    start_with_server02_active();
+    feed_store_snapshot(1, 1, GROUP_NOBODY, false);
+    feed_store_snapshot(1, 2, 0, false);
     ck_assert_int_eq(group_of(1)->blocked, GROUP_BLOCKED_EPOCH);
-    ck_refused(order(1, GROUP_CMD_RESUME, GROUP_NOBODY), "the lease store has to raise its epoch");
+    ck_refused(
+        run_command(1, GROUP_CMD_RESUME, GROUP_NOBODY),
+        "its outdated epoch number in etcd is raised");
 }
 
 /* ---- The last line of defence ---- */
 
-/* Whatever was decided before, the lease is asked once more right before a start. */
+/* The lease is checked again immediately before a start, regardless of earlier decisions. */
 TEST(no_start_is_begun_when_the_lease_has_run_out_while_it_was_recorded)
 {
     static struct group_effects fx;
 
-    ask_for_grant();
+    run_until_grant_requested();
     until(
         group_of(1)->operation.step.kind == GROUP_STEP_START &&
         group_of(1)->operation.step.status == GROUP_STEP_RECORDING);
     group_of(1)->now_ms = group_of(1)->peers->stop_at_ms;
     group_of(1)->recorded_seq = group_of(1)->operation.step.record_seq;
     ck_assert(step_advance(group_of(1), &fx));
-    ck_assert_str_eq(fx.effect[0].u.record.text, "not begun: the lease is not proven");
+    ck_assert_str_eq(
+        fx.effect[0].u.record.text, "start skipped: the etcd lease could not be renewed");
 }
 
-TEST(a_owner_whose_journal_hangs_gives_up_a_dead_service)
+TEST(owner_whose_journal_hangs_gives_up_a_dead_service)
 {
-    normal("at(21, bring_down('server01', 'address'), crash_service 'server01')");
-    run_sim(run)->record_ms = GROUP_DAY_MS;
-    pass_to(49000);
-    ck_assert(!group_lets_lease_lapse(group_of(0)));
-    until(group_lets_lease_lapse(group_of(0)));
-    ck_said(0, "does not own the group any more: it does not serve, and can't hand over");
-    /* Only once it is seen stopped: a guardian whose stop reports success feeds the watchdog on. */
+    start_with_server01_active(
+        "at(21, bring_down('server01', 'address'), crash_service 'server01')");
+    run_get_simulator(run)->record_ms = GROUP_DAY_MS;
+    run_until_ms(49000);
+    ck_assert(!group_should_let_lease_expire(group_of(0)));
+    until(group_should_let_lease_expire(group_of(0)));
+    ck_logged(
+        0, "does not own the group any more: the service is down, and the node can't hand it over");
+    /* The lease may expire only once the node is seen stopped: a guardian whose stop reports
+     * success keeps feeding the watchdog. */
     group_of(0)->peers->watchdog = true;
     group_of(0)->node[0].belief = GROUP_MAY_RUN;
-    ck_assert(!group_lets_lease_lapse(group_of(0)));
+    ck_assert(!group_should_let_lease_expire(group_of(0)));
 }
 
-TEST(a_frozen_group_stops_in_time_all_the_same)
+TEST(frozen_group_still_stops_before_its_lease_expires)
 {
-    normal("at(22, cut('server01', 'store'))");
-    group_of(0)->node[0].state = FSM_STANDBY; /* a bug */
-    pass_to(21900);
+    start_with_server01_active("at(22, cut('server01', 'store'))");
+    group_of(0)->node[0].state = FSM_STANDBY; /* simulates a bug */
+    run_until_ms(21900);
     ck_assert_int_eq(group_of(0)->blocked, GROUP_BLOCKED_FROZEN);
-    ck_assert(serves(0));
-    pass_to(42000);
-    ck_assert(!serves(0) && serves(1));
+    ck_assert(is_serving(0));
+    run_until_ms(42000);
+    ck_assert(!is_serving(0) && is_serving(1));
 }
 
-TEST(a_step_on_the_node_of_another_baton_is_caught)
+TEST(step_on_the_node_of_another_peer_breaks_an_invariant)
 {
     static struct group_effects fx = {
         .count = 1, .effect[0] = {GROUP_DO_RUN, .u.run = {.kind = GROUP_STEP_STOP, .node = 1}}};
 
-    normal("");
-    check_invariants(group_of(0), &fx, 0);
-    ck_assert_ptr_nonnull(
-        strstr(group_of(0)->blocked_why, "a step runs on a node that has a Baton"));
+    start_with_server01_active("");
+    freeze_group_if_invariant_broken(group_of(0), &fx, 0);
+    ck_assert_ptr_nonnull(strstr(
+        group_of(0)->blocked_why,
+        "batond must not run a step on a node that another batond manages"));
 }

@@ -15,7 +15,7 @@ enum {
 static struct group_fixture s;
 static struct baton_error error;
 
-static void reload(void)
+static void reload_rules(void)
 {
     ck_assert_int_eq(group_set_rules(s.group, &s.rules, NULL), BATON_OK);
 }
@@ -45,18 +45,18 @@ static void move_to(int node)
 
 static enum baton_err fail_over(void)
 {
-    fixture_verdict(&s, 0, GROUP_NO, "smtp failed");
+    fixture_set_health(&s, 0, GROUP_NO, "smtp failed");
     return fixture_propose(&s, 1, FSM_PROMOTE, "unhealthy", &error);
 }
 
-/* Of the next step of this kind. */
+/* Advances time to the next step of this kind, and returns the timeout of that step. */
 static int64_t await_timeout_ms(enum group_step_kind kind)
 {
-    fixture_until(&s, fixture_is_at(&s, kind));
+    fixture_run_until(&s, fixture_is_in_step(&s, kind));
     return s.run.effect.u.run.deadline_ms - s.now_ms;
 }
 
-static const struct group_resource *resource(int node, int i)
+static const struct group_resource *get_resource(int node, int i)
 {
     return &s.group->node[node].resource[i];
 }
@@ -64,8 +64,8 @@ static const struct group_resource *resource(int node, int i)
 static void set_requirement(enum group_outcome first, enum group_outcome second)
 {
     s.group->rules.probe[0].needed = true;
-    fixture_observe(&s, 0, 0, first, 3);
-    fixture_observe(&s, 1, 0, second, 3);
+    fixture_report_probe(&s, 0, 0, first, 3);
+    fixture_report_probe(&s, 1, 0, second, 3);
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
@@ -76,25 +76,26 @@ TEST(a_resource_that_stops_first_also_starts_in_its_place)
 {
     s.group->rules.resource[DB].stops_first = true;
     move_to(1);
-    fixture_pass(&s, 1000);
+    fixture_advance(&s, 1000);
     fixture_expect_steps(
-        &s, "ask 2, stop db 1, stop web 1, stop address 1, status 1, start db 2, start address 2, "
+        &s, "before-move 2, stop db 1, stop web 1, stop address 1, status 1, start db 2, start "
+            "address 2, "
             "start web 2");
 }
 
 TEST(a_resource_that_is_not_exclusive_is_not_killed_and_blocks_nothing)
 {
     s.rules.resource[WEB].exclusive = false;
-    reload();
+    reload_rules();
     fail_over();
     s.node[0].stop_fails = true;
-    fixture_pass(&s, 100);
+    fixture_advance(&s, 100);
     s.node[0].stop_fails = false;
-    fixture_pass(&s, 10000);
+    fixture_advance(&s, 10000);
     fixture_expect_steps(
         &s, "stop web 1, stop address 1, stop db 1, status 1, start db 2, start address 2, start "
             "web 2");
-    ck_assert_int_eq(resource(0, WEB)->status.state, GROUP_RESOURCE_RUNNING);
+    ck_assert_int_eq(get_resource(0, WEB)->status.state, GROUP_RESOURCE_RUNNING);
 }
 
 /* ---- Listeners ---- */
@@ -104,14 +105,14 @@ TEST(a_foreign_listener_is_named_and_blocks_a_start_but_causes_no_kill_or_fence)
     s.group->rules.n_fences = 1;
     fixture_set_running(&s, 0, false);
     s.node[0].listener = "pid 7 listens on port 25";
-    fixture_pass(&s, 60000);
+    fixture_advance(&s, 60000);
     ck_assert_int_eq(fail_over(), BATON_REFUSED);
     ck_traced("[blocked] server01 is not confirmed stopped: pid 7 listens on port 25");
     ck_assert_int_eq(
         fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "x", NULL), BATON_REFUSED);
     fixture_expect_steps(&s, "");
     s.node[0].listener = NULL;
-    fixture_pass(&s, 10000);
+    fixture_advance(&s, 10000);
     ck_assert(s.group->owner >= 0 && s.group->node[s.group->owner].whole);
     ck_assert_int_eq(s.group->node[s.group->owner].running, GROUP_YES);
 }
@@ -120,13 +121,13 @@ TEST(a_listener_that_survives_the_stop_list_blocks_until_its_node_is_confirmed_o
 {
     fail_over();
     s.node[0].listener = "pid 7 listens on port 25";
-    fixture_pass(&s, 60000);
+    fixture_advance(&s, 60000);
     fixture_expect_steps(&s, "stop web 1, stop address 1, stop db 1, status 1");
     fixture_power_off(&s, 0);
-    fixture_check(&s, 0);
+    fixture_check_status(&s, 0);
     fixture_command(&s, GROUP_CMD_CONFIRM_STOPPED, 0, false, "it is off", NULL);
-    fixture_pass(&s, 10000);
-    ck_assert(fixture_serves(&s, 1));
+    fixture_advance(&s, 10000);
+    ck_assert(fixture_is_running(&s, 1));
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
 }
 
@@ -146,12 +147,12 @@ TEST_EACH(the_timeout_is_the_configured_one_or_the_resources_own_or_five_minutes
     s.group->rules.resource[WEB].stop_timeout_ms = timeouts[_i].configured_ms;
     s.group->rules.resource[DB].start_timeout_ms = timeouts[_i].configured_ms;
     s.own_timeout_ms = timeouts[_i].own_ms;
-    fixture_pass(&s, 2000);
+    fixture_advance(&s, 2000);
     fail_over();
     ck_assert_int_eq(await_timeout_ms(GROUP_STEP_STOP), timeouts[_i].failover_ms);
     ck_assert_int_eq(await_timeout_ms(GROUP_STEP_START), timeouts[_i].planned_ms);
-    fixture_verdict(&s, 0, GROUP_YES, "well");
-    fixture_pass(&s, 2000);
+    fixture_set_health(&s, 0, GROUP_YES, "well");
+    fixture_advance(&s, 2000);
     move_to(0);
     ck_assert_int_eq(await_timeout_ms(GROUP_STEP_STOP), timeouts[_i].planned_ms);
 }
@@ -163,11 +164,11 @@ TEST(a_slow_start_is_kept_while_no_other_node_could_serve_and_its_time_doubles)
     move_to(1);
     for (int64_t ms = 10000; ms <= 40000; ms *= 2) {
         ck_assert_int_eq(await_timeout_ms(GROUP_STEP_START), ms);
-        fixture_until(&s, !s.run.busy);
+        fixture_run_until(&s, !s.run.busy);
     }
-    ck_assert(fixture_serves(&s, 1));
+    ck_assert(fixture_is_running(&s, 1));
     ck_assert_ptr_null(strstr(s.steps, "stop db 2"));
-    fixture_pass(&s, 65000);
+    fixture_advance(&s, 65000);
     fixture_set_running(&s, 1, false);
     ck_assert_int_eq(await_timeout_ms(GROUP_STEP_START), 10000);
 }
@@ -176,23 +177,23 @@ TEST(a_start_whose_answer_is_late_is_kept_if_clients_are_answered)
 {
     s.group->rules.probe[1].own = true;
     move_to(1);
-    fixture_until(&s, fixture_is_at(&s, GROUP_STEP_START));
-    s.run.heard_ms = GROUP_NEVER_MS;
-    fixture_observe(&s, 1, 1, GROUP_OK, 1);
-    fixture_pass(&s, 12000);
+    fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_START));
+    s.run.answer_ms = GROUP_NEVER_MS;
+    fixture_report_probe(&s, 1, 1, GROUP_OK, 1);
+    fixture_advance(&s, 12000);
     ck_traced("[completed] move to server02");
 }
 
 TEST(a_resource_that_starts_by_itself_is_waited_for_until_its_timeout)
 {
-    fixture_pass(&s, 60000);
+    fixture_advance(&s, 60000);
     fixture_set_resource(&s, 0, DB, GROUP_RESOURCE_STARTING);
-    fixture_check(&s, 0);
-    fixture_pass(&s, 9900);
-    ck_assert_int_eq(group_decision(s.group)->id, 17);
+    fixture_check_status(&s, 0);
+    fixture_advance(&s, 9900);
+    ck_assert_int_eq(group_current_decision(s.group)->id, 17);
     ck_assert_int_eq(fail_over(), BATON_REFUSED);
-    ck_assert_int_eq(fixture_remediation(&s, 0, FIXTURE_RESTART, NULL), BATON_REFUSED);
-    fixture_pass(&s, 100);
+    ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_RESTART, NULL), BATON_REFUSED);
+    fixture_advance(&s, 100);
     ck_assert_int_eq(fail_over(), BATON_OK);
 }
 
@@ -200,17 +201,17 @@ TEST_EACH(a_second_instance_or_an_operator_interrupts_a_start, 2)
 {
     s.node[1].start_hangs = true;
     move_to(1);
-    fixture_pass(&s, 4000);
+    fixture_advance(&s, 4000);
     s.write_ms = 50;
     if (_i == 0) {
         fixture_set_running(&s, 0, true);
-        fixture_check(&s, 0);
+        fixture_check_status(&s, 0);
     } else {
         move_to(0);
-        ck_assert(fixture_is_at(&s, GROUP_STEP_STOP));
+        ck_assert(fixture_is_in_step(&s, GROUP_STEP_STOP));
     }
-    fixture_pass(&s, 1500);
-    ck_assert(fixture_serves(&s, 0) && fixture_stopped(&s, 1));
+    fixture_advance(&s, 1500);
+    ck_assert(fixture_is_running(&s, 0) && fixture_is_stopped(&s, 1));
 }
 
 TEST(a_start_is_not_waited_for_on_a_node_that_has_died)
@@ -219,10 +220,10 @@ TEST(a_start_is_not_waited_for_on_a_node_that_has_died)
     s.group->rules.resource[DB].start_timeout_ms = 300000;
     s.node[1].start_hangs = true;
     move_to(1);
-    fixture_pass(&s, 2000);
+    fixture_advance(&s, 2000);
     fixture_power_off(&s, 1);
-    fixture_pass(&s, 8000);
-    ck_assert(fixture_serves(&s, 0));
+    fixture_advance(&s, 8000);
+    ck_assert(fixture_is_running(&s, 0));
 }
 
 /* ---- A stop escalates ---- */
@@ -232,7 +233,7 @@ TEST(a_stop_that_times_out_is_followed_by_a_kill)
     s.node[0].stop_hangs = true;
     fail_over();
     ck_assert_int_eq(await_timeout_ms(GROUP_STEP_KILL), 10000);
-    fixture_pass(&s, 12000);
+    fixture_advance(&s, 12000);
     fixture_expect_steps(
         &s, "stop web 1, kill web 1, stop address 1, stop db 1, kill db 1, status 1, start db 2, "
             "start address 2, start web 2");
@@ -243,10 +244,11 @@ TEST(a_failed_kill_halts_the_list_and_the_fence_follows)
     s.group->rules.n_fences = 1;
     s.node[0].stop_fails = true;
     fail_over();
-    fixture_pass(&s, 1000);
+    fixture_advance(&s, 1000);
     fixture_expect_steps(
-        &s, "stop web 1, kill web 1, status 1, is it off power 1, status 2, fence power 1, start "
-            "db 2, start address 2, start web 2");
+        &s,
+        "stop web 1, kill web 1, status 1, fence-status power 1, status 2, fence power 1, start "
+        "db 2, start address 2, start web 2");
 }
 
 TEST(an_earlier_failed_stop_on_another_node_does_not_interrupt_a_fence)
@@ -256,57 +258,58 @@ TEST(an_earlier_failed_stop_on_another_node_does_not_interrupt_a_fence)
     s.group->node[0].stop_failed_ms = s.now_ms;
     s.group->node[1].stop_failed_ms = s.now_ms - 60000;
     fixture_set_running(&s, 1, true);
-    fixture_verdict(&s, 0, GROUP_NO, "smtp failed");
+    fixture_set_health(&s, 0, GROUP_NO, "smtp failed");
     fixture_set_running(&s, 0, false);
-    fixture_check(&s, 0);
-    fixture_check(&s, 1);
-    fixture_pass(&s, 300);
-    ck_contains(s.steps, "is it off power 1, status 2, fence power 1");
+    fixture_check_status(&s, 0);
+    fixture_check_status(&s, 1);
+    fixture_advance(&s, 300);
+    ck_contains(s.steps, "fence-status power 1, status 2, fence power 1");
 }
 
 TEST(without_a_fence_a_failed_stop_is_reported_and_tried_every_30_seconds)
 {
     s.node[1].stop_fails = true;
     fixture_set_resource(&s, 1, WEB, GROUP_RESOURCE_FAILED);
-    fixture_check(&s, 1);
+    fixture_check_status(&s, 1);
     for (int i = 0; i < 3; i++) {
-        fixture_pass(&s, 30100);
+        fixture_advance(&s, 30100);
         fixture_expect_steps(&s, "stop web 2, kill web 2, status 2");
-        ck_assert_int_eq(group_decision(s.group)->id, 16);
-        fixture_pass(&s, 150);
+        ck_assert_int_eq(group_current_decision(s.group)->id, 16);
+        fixture_advance(&s, 150);
     }
-    ck_assert_int_eq(fixture_count(&s, "[blocked] server02 is not confirmed stopped"), 1);
-    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance]"), 1);
+    ck_assert_int_eq(fixture_count_in_trace(&s, "[blocked] server02 is not confirmed stopped"), 1);
+    ck_assert_int_eq(fixture_count_in_trace(&s, "[unexpected-instance]"), 1);
     s.node[1].stop_fails = false;
-    fixture_pass(&s, 1000);
+    fixture_advance(&s, 1000);
     ck_assert_int_eq(s.group->blocked, GROUP_BLOCKED_NONE);
     fixture_set_resource(&s, 1, WEB, GROUP_RESOURCE_FAILED);
-    fixture_check(&s, 1);
-    ck_assert_int_eq(fixture_count(&s, "[unexpected-instance]"), 2);
+    fixture_check_status(&s, 1);
+    ck_assert_int_eq(fixture_count_in_trace(&s, "[unexpected-instance]"), 2);
 }
 
 TEST(a_planned_move_whose_stop_fails_ends_where_it_began)
 {
     move_to(1);
-    fixture_pass(&s, 300);
+    fixture_advance(&s, 300);
     s.node[0].stop_fails = true;
-    fixture_pass(&s, 2000);
+    fixture_advance(&s, 2000);
     fixture_expect_steps(
-        &s, "ask 2, stop web 1, stop address 1, stop db 1, kill db 1, status 1, start address 1, "
+        &s, "before-move 2, stop web 1, stop address 1, stop db 1, kill db 1, status 1, start "
+            "address 1, "
             "start web 1");
     s.node[0].stop_fails = false;
     move_to(1);
-    fixture_pass(&s, 1000);
-    ck_assert(fixture_serves(&s, 1));
+    fixture_advance(&s, 1000);
+    ck_assert(fixture_is_running(&s, 1));
 }
 
-TEST(only_the_second_stop_without_an_answer_has_failed)
+TEST(stop_counts_as_failed_only_after_the_second_lost_response)
 {
     s.node[1].answer_lost = true;
     fixture_set_resource(&s, 1, WEB, GROUP_RESOURCE_RUNNING);
-    fixture_check(&s, 1);
+    fixture_check_status(&s, 1);
     for (int i = 0; i < 2; i++) {
-        fixture_pass(&s, 100);
+        fixture_advance(&s, 100);
         ck_assert_int_eq(s.group->node[1].stop_fails, i);
     }
 }
@@ -316,27 +319,28 @@ TEST(only_the_second_stop_without_an_answer_has_failed)
 TEST_EACH(three_automatic_restarts_within_two_minutes_are_a_failure, 2)
 {
     for (int i = 0; i < 3; i++) {
-        fixture_pass(&s, _i == 0 ? 59000 : 61000);
+        fixture_advance(&s, _i == 0 ? 59000 : 61000);
         fixture_expect_steps(&s, "");
         s.node[0].resource[WEB].restarts++;
-        fixture_check(&s, 0);
+        fixture_check_status(&s, 0);
     }
-    fixture_pass(&s, 1000);
-    ck_assert(fixture_serves(&s, _i == 0 ? 1 : 0));
-    ck_assert_int_eq(fixture_count(&s, "server01 does not serve: crash loop") > 0, _i == 0);
+    fixture_advance(&s, 1000);
+    ck_assert(fixture_is_running(&s, _i == 0 ? 1 : 0));
+    ck_assert_int_eq(
+        fixture_count_in_trace(&s, "server01 does not serve: crash loop") > 0, _i == 0);
 }
 
-TEST(a_crash_loop_uses_up_the_restarts_and_is_no_matter_of_a_probe)
+TEST(crash_loop_uses_up_the_restarts_and_is_not_treated_as_a_probe_failure)
 {
-    fixture_pass(&s, 60000);
+    fixture_advance(&s, 60000);
     set_requirement(GROUP_OK, GROUP_FAIL);
     s.node[0].resource[WEB] =
         (struct fixture_resource){GROUP_RESOURCE_FAILED, .restarts = 3, .by_probe = true};
-    fixture_check(&s, 0);
+    fixture_check_status(&s, 0);
     ck_assert(!s.group->node[0].whole);
-    ck_assert_int_eq(fixture_remediation(&s, 0, FIXTURE_RESTART, &error), BATON_REFUSED);
+    ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_RESTART, &error), BATON_REFUSED);
     ck_contains(error.text, "repair was tried 2 times");
-    fixture_pass(&s, 20000);
+    fixture_advance(&s, 20000);
     fixture_expect_steps(&s, "stop web 1, start web 1");
 }
 
@@ -344,18 +348,18 @@ TEST(a_crash_loop_ends_the_wait_for_a_start)
 {
     s.node[1].start_hangs = true;
     move_to(1);
-    fixture_pass(&s, 1000);
+    fixture_advance(&s, 1000);
     s.node[1].resource[DB].restarts = 3;
-    fixture_pass(&s, 3000);
+    fixture_advance(&s, 3000);
     ck_traced("[failed] move to server02 failed: crash loop");
-    ck_assert(fixture_serves(&s, 0));
+    ck_assert(fixture_is_running(&s, 0));
 }
 
 TEST(restarts_from_before_the_first_status_do_not_count)
 {
     s.node[0].resource[DB].restarts = 50;
     fixture_boot(&s);
-    fixture_pass(&s, 30000);
+    fixture_advance(&s, 30000);
     fixture_expect_steps(&s, "");
 }
 
@@ -385,8 +389,8 @@ TEST_EACH(
     for (int i = 0; i < 3; i++) {
         fixture_set_resource(&s, 0, i, repairs[_i].state[i]);
     }
-    ck_assert_int_eq(fixture_remediation(&s, 0, FIXTURE_RESTART, NULL), BATON_OK);
-    fixture_pass(&s, 900);
+    ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_RESTART, NULL), BATON_OK);
+    fixture_advance(&s, 900);
     fixture_expect_steps(&s, repairs[_i].steps);
 }
 
@@ -394,17 +398,17 @@ TEST(a_repair_has_the_timeout_of_its_remediation)
 {
     s.group->rules.remediation[FIXTURE_RESTART].action.deadline_ms = 4000;
     fixture_set_resource(&s, 0, WEB, DOWN);
-    fixture_remediation(&s, 0, FIXTURE_RESTART, NULL);
+    fixture_remediate(&s, 0, FIXTURE_RESTART, NULL);
     ck_assert_int_eq(await_timeout_ms(GROUP_STEP_START), 4000);
 }
 
 TEST(a_failing_probe_is_left_to_the_policy)
 {
     s.node[0].resource[WEB] = (struct fixture_resource){FAILED, .by_probe = true};
-    fixture_pass(&s, 60000);
+    fixture_advance(&s, 60000);
     fixture_expect_steps(&s, "");
-    fixture_remediation(&s, 0, FIXTURE_RESTART, NULL);
-    fixture_until(&s, fixture_is_at(&s, GROUP_STEP_START));
+    fixture_remediate(&s, 0, FIXTURE_RESTART, NULL);
+    fixture_run_until(&s, fixture_is_in_step(&s, GROUP_STEP_START));
     ck_assert(!s.group->node[0].whole);
     fixture_expect_steps(&s, "status 1, stop web 1, start web 1");
 }
@@ -412,8 +416,8 @@ TEST(a_failing_probe_is_left_to_the_policy)
 TEST(a_repair_ends_if_its_status_gets_no_answer)
 {
     s.late_ms = s.status_every_ms = 60000;
-    fixture_remediation(&s, 0, FIXTURE_RESTART, NULL);
-    fixture_pass(&s, 6000);
+    fixture_remediate(&s, 0, FIXTURE_RESTART, NULL);
+    fixture_advance(&s, 6000);
     ck_traced("repair failed: status on server01: timed out");
     fixture_expect_steps(&s, "status 1");
     ck_assert(!group_is_busy(s.group));
@@ -422,32 +426,32 @@ TEST(a_repair_ends_if_its_status_gets_no_answer)
 TEST(the_attempts_of_a_remediation_count_anew_after_their_period)
 {
     for (int i = 0; i < 6; i++) {
-        fixture_pass(&s, i % 3 == 0 ? 60000 : 1000);
+        fixture_advance(&s, i % 3 == 0 ? 60000 : 1000);
         ck_assert_int_eq(
-            fixture_remediation(&s, 0, FIXTURE_ACTION, NULL), i % 3 < 2 ? BATON_OK : BATON_REFUSED);
+            fixture_remediate(&s, 0, FIXTURE_ACTION, NULL), i % 3 < 2 ? BATON_OK : BATON_REFUSED);
     }
     fixture_set_running(&s, 0, false);
-    fixture_pass(&s, 10000);
-    ck_assert(fixture_serves(&s, 1));
+    fixture_advance(&s, 10000);
+    ck_assert(fixture_is_running(&s, 1));
 }
 
 TEST(a_reload_renews_the_attempts_and_drops_the_steps_of_the_old_policy)
 {
     for (int i = 0; i < 3; i++) {
-        ck_assert_int_eq(fixture_remediation(&s, 0, FIXTURE_ACTION, NULL), BATON_OK);
-        fixture_pass(&s, 1000);
-        reload();
+        ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_ACTION, NULL), BATON_OK);
+        fixture_advance(&s, 1000);
+        reload_rules();
         ck_assert_int_eq(s.group->move.n_steps, 0);
     }
 }
 
-TEST(after_a_repair_that_did_not_help_the_policy_has_its_time_again)
+TEST(policy_gets_its_grace_period_again_after_an_ineffective_repair)
 {
     fixture_set_running(&s, 0, false);
-    fixture_verdict(&s, 0, GROUP_NO, "smtp failed");
-    fixture_pass(&s, 25000);
-    fixture_remediation(&s, 0, FIXTURE_ACTION, NULL);
-    fixture_pass(&s, 25000);
+    fixture_set_health(&s, 0, GROUP_NO, "smtp failed");
+    fixture_advance(&s, 25000);
+    fixture_remediate(&s, 0, FIXTURE_ACTION, NULL);
+    fixture_advance(&s, 25000);
     fixture_expect_steps(&s, "remediation restart 1");
 }
 
@@ -457,55 +461,55 @@ TEST(a_failed_requirement_bars_a_start_and_a_restart_but_not_its_own_remediation
 {
     set_requirement(GROUP_OK, GROUP_FAIL);
     ck_assert_int_eq(fail_over(), BATON_REFUSED);
-    fixture_observe(&s, 1, 0, GROUP_OK, 2);
-    fixture_observe(&s, 0, 0, GROUP_FAIL, 3);
-    ck_assert_int_eq(fixture_remediation(&s, 0, FIXTURE_RESTART, &error), BATON_REFUSED);
-    ck_contains(error.text, "a requirement has failed on server01");
-    ck_assert_int_eq(fixture_remediation(&s, 0, FIXTURE_MOUNT, NULL), BATON_OK);
+    fixture_report_probe(&s, 1, 0, GROUP_OK, 2);
+    fixture_report_probe(&s, 0, 0, GROUP_FAIL, 3);
+    ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_RESTART, &error), BATON_REFUSED);
+    ck_contains(error.text, "a requirement of the service has failed on server01");
+    ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_MOUNT, NULL), BATON_OK);
 }
 
 TEST_EACH(nothing_is_stopped_or_fenced_until_two_minutes_after_a_requirement_failed_everywhere, 2)
 {
     s.group->rules.n_fences = 1;
     set_requirement(GROUP_FAIL, GROUP_FAIL);
-    fixture_observe(&s, 1, 0, GROUP_OK, 2);
+    fixture_report_probe(&s, 1, 0, GROUP_OK, 2);
     fixture_set_resource(&s, 0, DB, FAILED);
     s.node[0].up = _i == 0;
-    fixture_pass(&s, 119000);
+    fixture_advance(&s, 119000);
     ck_assert_int_eq(fail_over(), BATON_REFUSED);
     fixture_expect_steps(&s, "");
-    fixture_pass(&s, 3000);
-    ck_assert(fixture_serves(&s, 1));
+    fixture_advance(&s, 3000);
+    ck_assert(fixture_is_running(&s, 1));
 }
 
 TEST(a_status_restores_a_recovery_from_before_a_restart)
 {
     s.recovery_ms = 100000;
     fixture_set_resource(&s, 0, DB, FAILED);
-    fixture_pass(&s, 99000);
+    fixture_advance(&s, 99000);
     fixture_expect_steps(&s, "");
-    fixture_pass(&s, 10000);
-    ck_assert(fixture_serves(&s, 0) || fixture_serves(&s, 1));
+    fixture_advance(&s, 10000);
+    ck_assert(fixture_is_running(&s, 0) || fixture_is_running(&s, 1));
 }
 
 TEST(a_remediation_on_a_standby_gives_way_to_a_repair_of_the_active_node)
 {
     s.step_ms = 9000;
-    ck_assert_int_eq(fixture_remediation(&s, 1, FIXTURE_MOUNT, NULL), BATON_OK);
-    ck_assert_int_eq(fixture_remediation(&s, 1, FIXTURE_MOUNT, NULL), BATON_REFUSED);
-    ck_assert_int_eq(fixture_remediation(&s, 0, FIXTURE_ACTION, NULL), BATON_OK);
+    ck_assert_int_eq(fixture_remediate(&s, 1, FIXTURE_MOUNT, NULL), BATON_OK);
+    ck_assert_int_eq(fixture_remediate(&s, 1, FIXTURE_MOUNT, NULL), BATON_REFUSED);
+    ck_assert_int_eq(fixture_remediate(&s, 0, FIXTURE_ACTION, NULL), BATON_OK);
     fixture_expect_steps(&s, "remediation mount 2, remediation restart 1");
 }
 
-/* ---- Other lists ---- */
+/* ---- Changed resource lists ---- */
 
 TEST(a_resource_that_a_reload_adds_is_started)
 {
     s.rules.resource[3] = s.rules.resource[WEB];
     strcpy(s.rules.resource[s.rules.n_resources++].name, "imap");
-    reload();
-    ck_assert_int_eq(resource(0, WEB)->status.state, UP);
-    fixture_pass(&s, 3000);
+    reload_rules();
+    ck_assert_int_eq(get_resource(0, WEB)->status.state, UP);
+    fixture_advance(&s, 3000);
     fixture_expect_steps(&s, "start imap 1");
 }
 
@@ -515,13 +519,13 @@ TEST_EACH(a_reload_may_remove_or_replace_the_resource_that_does_not_start, 2)
     s.rules = s.group->rules;
     s.node[0].start_fails = true;
     fixture_set_resource(&s, 0, WEB, DOWN);
-    fixture_until(&s, fixture_count(&s, "restore failed") > 0);
+    fixture_run_until(&s, fixture_count_in_trace(&s, "restore failed") > 0);
     s.status_every_ms = 60000;
     s.rules.n_resources = 2 + _i;
     strcpy(s.rules.resource[WEB].name, "imap");
-    reload();
-    fixture_pass(&s, 30000);
-    ck_assert_int_eq(group_decision(s.group)->id, 40);
+    reload_rules();
+    fixture_advance(&s, 30000);
+    ck_assert_int_eq(group_current_decision(s.group)->id, 40);
 }
 
 TEST(the_largest_group_has_room_for_its_steps_and_effects)
@@ -539,12 +543,12 @@ TEST(the_largest_group_has_room_for_its_steps_and_effects)
     s.step_ms = 50;
     s.node[0].stop_hangs = true;
     fixture_set_resource(&s, 0, 0, FAILED);
-    fixture_remediation(&s, 0, FIXTURE_RESTART, NULL);
-    fixture_until(&s, !group_is_busy(s.group));
+    fixture_remediate(&s, 0, FIXTURE_RESTART, NULL);
+    fixture_run_until(&s, !group_is_busy(s.group));
     ck_assert_int_eq(s.group->move.n_steps, 1 + 3 * GROUP_RESOURCES_MAX);
     move_to(15);
-    fixture_until(&s, !group_is_busy(s.group));
-    ck_assert(fixture_serves(&s, 15));
+    fixture_run_until(&s, !group_is_busy(s.group));
+    ck_assert(fixture_is_running(&s, 15));
 
     /* The pause and the maintenance of all other nodes end in one step. */
     for (int i = 0; i < 15; i++) {
@@ -552,12 +556,12 @@ TEST(the_largest_group_has_room_for_its_steps_and_effects)
             GROUP_EV_OPERATOR,
             .u.operator= {GROUP_CMD_MAINTENANCE, i, .by = "root", .until_wall_ms = s.now_ms + 50} };
 
-        ck_assert_int_eq(fixture_feed(&s, &ev, NULL), BATON_OK);
+        ck_assert_int_eq(fixture_send_event(&s, &ev, NULL), BATON_OK);
     }
     fixture_command(&s, GROUP_CMD_PAUSE, GROUP_NOBODY, false, NULL, NULL);
     s.now_ms += 50;
     fixture_command(&s, GROUP_CMD_RESUME, GROUP_NOBODY, false, NULL, NULL);
-    fixture_pass(&s, 3000);
+    fixture_advance(&s, 3000);
     ck_assert_int_eq(s.group->node[15].state, FSM_ACTIVE);
     ck_assert_int_le(s.effects_max, GROUP_EFFECTS_MAX - 2 * GROUP_NODES_MAX);
 }

@@ -1,21 +1,21 @@
-/* From what is known of the servers to an order: every situation of two servers, and what must hold
- * of the servers themselves, whatever the facts between are called. */
+/* Tests the path from the state of the servers to an operation. For every situation of two servers,
+ * the chosen row must cause neither a split brain nor a needless outage. */
 #include "engine/group/decision/situation.h"
 #include "unit.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* One server: seen and serving, with parts, stopped; unseen, and confirmed stopped before or not.
- */
+/* The states of one server: reachable and serving, partly running or clear; unreachable, and clear
+ * or not. */
 static const struct situation_server kinds[] = {
     {.seen = true, .serves = true},
-    {.seen = true, .serves = true, .badly = true},
+    {.seen = true, .serves = true, .unhealthy = true},
     {.seen = true},
-    {.seen = true, .wavers = true},
-    {.seen = true, .clear = true, .wavers = true},
+    {.seen = true, .in_grace = true},
+    {.seen = true, .clear = true, .in_grace = true},
     {.seen = true, .clear = true},
-    {.seen = true, .clear = true, .badly = true},
+    {.seen = true, .clear = true, .unhealthy = true},
     {.clear = true},
     {.silent = false},
     {.silent = true},
@@ -24,12 +24,12 @@ static const struct situation_server kinds[] = {
 
 #define SERVERS 2
 
-static bool is_place(const struct situation_server *s)
+static bool can_start_on(const struct situation_server *s)
 {
-    return s->seen && !s->rests && !s->maintenance && !s->lacks;
+    return s->seen && !s->backs_off && !s->maintenance && !s->lacks;
 }
 
-static const char *words(const struct situation *now, const struct decision_row *row)
+static const char *format_situation(const struct situation *now, const struct decision_row *row)
 {
     static char text[512];
     size_t used;
@@ -43,22 +43,23 @@ static const char *words(const struct situation *now, const struct decision_row 
 
         used += (size_t)snprintf(
             text + used, sizeof text - used, "; server %d:%s%s%s%s%s%s%s", i,
-            s->seen ? " seen" : "", s->serves ? " serves" : "", s->badly ? " badly" : "",
-            s->clear ? " out" : "", s->silent ? " silent" : "", s->rests ? " rests" : "",
+            s->seen ? " seen" : "", s->serves ? " serves" : "", s->unhealthy ? " unhealthy" : "",
+            s->clear ? " clear" : "", s->silent ? " silent" : "", s->backs_off ? " backs off" : "",
             s->fails > 0 ? " failed" : "");
     }
     return text;
 }
 
-/* As ck_assert_msg, which takes too long for millions. */
-static void hold(bool is_true, const struct situation *now, const struct decision_row *row)
+/* Like ck_assert_msg, which is too slow for millions of calls. */
+static void assert_in_situation(
+    bool is_true, const struct situation *now, const struct decision_row *row)
 {
     if (!is_true) {
-        ck_abort_msg("%s", words(now, row));
+        ck_abort_msg("%s", format_situation(now, row));
     }
 }
 
-static bool all_others_out(const struct situation *now, int node)
+static bool are_all_others_clear(const struct situation *now, int node)
 {
     int i;
 
@@ -70,50 +71,53 @@ static bool all_others_out(const struct situation *now, int node)
     return true;
 }
 
-static void hold_never_two(const struct situation *now, const struct decision_row *row, int node)
+static void assert_no_split_brain(
+    const struct situation *now, const struct decision_row *row, int node)
 {
-    bool starts = row->order == DECISION_START || row->order == DECISION_ADOPT ||
-                  (row->order == DECISION_REPAIR && !now->server[node].serves);
+    bool starts = row->operation == DECISION_START || row->operation == DECISION_ADOPT ||
+                  (row->operation == DECISION_REPAIR && !now->server[node].serves);
 
-    hold(!starts || all_others_out(now, node), now, row);
-    hold(row->order != DECISION_START || is_place(&now->server[node]), now, row);
+    assert_in_situation(!starts || are_all_others_clear(now, node), now, row);
+    assert_in_situation(
+        row->operation != DECISION_START || can_start_on(&now->server[node]), now, row);
 }
 
-/* Somebody could be started, and nobody else can be serving. */
-static void hold_never_none(const struct situation *now, const struct decision_row *row)
+/* Asserts that the row does not wait if a server could start and all others are clear. */
+static void assert_no_needless_wait(const struct situation *now, const struct decision_row *row)
 {
-    bool waits = row->order == DECISION_WAIT || row->order == DECISION_NOTIFY;
+    bool waits = row->operation == DECISION_WAIT || row->operation == DECISION_NOTIFY;
     int i;
 
     if (!waits || now->busy || now->unsure || now->paused) {
         return;
     }
     for (i = 0; i < now->n_servers; i++) {
-        if (now->server[i].seen && (now->server[i].serves || now->server[i].wavers)) {
+        if (now->server[i].seen && (now->server[i].serves || now->server[i].in_grace)) {
             return;
         }
     }
     for (i = 0; i < now->n_servers; i++) {
-        hold(!is_place(&now->server[i]) || !all_others_out(now, i), now, row);
+        assert_in_situation(
+            !can_start_on(&now->server[i]) || !are_all_others_clear(now, i), now, row);
     }
 }
 
-static void try_one(const struct situation *now)
+static void check_situation(const struct situation *now)
 {
     struct situation_facts facts;
     const struct decision_row *row;
     int node;
 
-    situation_facts(now, &facts);
-    row = decision_take(facts.set);
+    situation_find_decision(now, &facts);
+    row = decision_find_row(facts.set);
     node = facts.server[row->server];
-    hold((row->server == DECISION_NOBODY) == (node == GROUP_NOBODY), now, row);
-    hold_never_two(now, row, node);
-    hold_never_none(now, row);
+    assert_in_situation((row->server == DECISION_NOBODY) == (node == GROUP_NOBODY), now, row);
+    assert_no_split_brain(now, row, node);
+    assert_no_needless_wait(now, row);
 }
 
-/* Counts through all values of what is known of the group itself. */
-static void try_group(struct situation *now)
+/* Checks the situation with every combination of the group-wide fields. */
+static void check_all_group_states(struct situation *now)
 {
     int flags;
 
@@ -129,35 +133,35 @@ static void try_group(struct situation *now)
                     now->repair = (flags & 16) != 0;
                     now->recorded = (flags & 32) != 0;
                     now->worked = (flags & 64) != 0;
-                    try_one(now);
+                    check_situation(now);
                 }
             }
         }
     }
 }
 
-TEST(every_situation_of_two_servers_keeps_both_promises)
+TEST(no_situation_of_two_servers_causes_a_split_brain_or_a_needless_wait)
 {
     struct situation now;
-    int i, j, rests;
+    int i, j, backoffs;
 
     for (i = 0; i < KINDS; i++) {
         for (j = 0; j < KINDS; j++) {
-            for (rests = 0; rests < 4; rests++) {
+            for (backoffs = 0; backoffs < 4; backoffs++) {
                 memset(&now, 0, sizeof now);
                 now.n_servers = SERVERS;
                 now.server[0] = kinds[i];
                 now.server[1] = kinds[j];
-                now.server[0].rests = (rests & 1) != 0;
-                now.server[1].rests = (rests & 2) != 0;
-                now.server[0].fails = rests & 1;
-                try_group(&now);
+                now.server[0].backs_off = (backoffs & 1) != 0;
+                now.server[1].backs_off = (backoffs & 2) != 0;
+                now.server[0].fails = backoffs & 1;
+                check_all_group_states(&now);
             }
         }
     }
 }
 
-/* ---- Which server ---- */
+/* ---- Choice of the server ---- */
 
 static const struct situation three = {
     .n_servers = 3,
@@ -166,80 +170,80 @@ static const struct situation three = {
          {.seen = true, .clear = true},
          {.seen = true, .clear = true}},
     .owner = GROUP_NOBODY,
-    .ordered = GROUP_NOBODY,
+    .busy_server = GROUP_NOBODY,
     .target = GROUP_NOBODY,
     .worked = GROUP_NOBODY,
     .stuck = GROUP_NOBODY,
 };
 
-static void gives(const struct situation *now, int row, int server)
+static void assert_decision(const struct situation *now, int row, int server)
 {
     struct situation_facts facts;
     const struct decision_row *taken;
 
-    situation_facts(now, &facts);
-    taken = decision_take(facts.set);
+    situation_find_decision(now, &facts);
+    taken = decision_find_row(facts.set);
     ck_assert_int_eq(taken->id, row);
     ck_assert_int_eq(facts.server[taken->server], server);
 }
 
-TEST(where_nobody_serves_the_best_place_is_started)
+TEST(best_server_is_started_if_none_serves)
 {
     struct situation now = three;
 
-    gives(&now, 80, 0);
+    assert_decision(&now, 80, 0);
     now.worked = 1;
-    gives(&now, 80, 1);
+    assert_decision(&now, 80, 1);
     now.server[1].fails = 1;
-    gives(&now, 80, 0);
-    now.server[0].badly = true; /* not healthy */
-    gives(&now, 80, 2);
+    assert_decision(&now, 80, 0);
+    now.server[0].unhealthy = true;
+    assert_decision(&now, 80, 2);
     now.target = 1;
-    gives(&now, 80, 1);
-    now.server[1].rests = now.server[2].lacks = true;
-    gives(&now, 80, 0);
+    assert_decision(&now, 80, 1);
+    now.server[1].backs_off = now.server[2].lacks = true;
+    assert_decision(&now, 80, 0);
     now.server[0].maintenance = true;
-    gives(&now, 50, GROUP_NOBODY);
+    assert_decision(&now, 50, GROUP_NOBODY);
 }
 
-TEST(a_owner_that_serves_is_left_only_if_somebody_wants_that)
+TEST(serving_owner_is_stopped_only_if_a_move_is_requested)
 {
     struct situation now = three;
 
     now.owner = 1;
     now.server[1] = kinds[0];
-    gives(&now, 40, GROUP_NOBODY);
+    assert_decision(&now, 40, GROUP_NOBODY);
     now.target = 2;
-    gives(&now, 40, GROUP_NOBODY);
+    assert_decision(&now, 40, GROUP_NOBODY);
     now.leaves = true;
-    gives(&now, 46, 1);
+    assert_decision(&now, 46, 1);
     now.repair = true;
-    gives(&now, 42, 1);
+    assert_decision(&now, 42, 1);
     now.repair = false;
     now.server[2].maintenance = true;
-    gives(&now, 40, GROUP_NOBODY);
+    assert_decision(&now, 40, GROUP_NOBODY);
     now.target = 0;
-    gives(&now, 46, 1);
+    assert_decision(&now, 46, 1);
     now.stuck = 1;
-    gives(&now, 40, GROUP_NOBODY);
+    assert_decision(&now, 40, GROUP_NOBODY);
 }
 
-TEST(who_stands_in_the_way_is_fenced)
+TEST(unreachable_owner_is_fenced)
 {
     struct situation now = three;
 
     now.owner = 0;
     now.server[0] = (struct situation_server){.silent = true};
-    gives(&now, 62, 0);
+    assert_decision(&now, 62, 0);
     now.may_fence = true;
-    gives(&now, 52, 0);
-    now.busy = true; /* an order on it ends with it */
-    now.ordered = 0;
-    gives(&now, 52, 0);
-    now.ordered = 1;
-    gives(&now, 10, GROUP_NOBODY);
+    assert_decision(&now, 52, 0);
+    now.busy = true; /* the fence ends an operation on the same server */
+    now.busy_server = 0;
+    assert_decision(&now, 52, 0);
+    now.busy_server = 1;
+    assert_decision(&now, 10, GROUP_NOBODY);
     now.busy = false;
-    now.recorded = true; /* and another one runs: it was moved by hand */
+    now.recorded = true; /* another server serves after a manual move */
     now.server[2] = kinds[0];
-    gives(&now, 28, 0);
+    assert_decision(&now, 28, 0);
 }

@@ -1,6 +1,6 @@
-/* The shipped policies, as they are, through host, controller and group in the simulated
- * world: what moves, what does not, and the reason in words. And the stubs in
- * lua/types/baton.d.lua against what the host really shows. */
+/* Runs the shipped policies through the Lua host, the controller and the group in the simulator,
+ * and checks their moves and reasons. Also compares the stubs in lua/types/baton.d.lua with the
+ * real Lua API. */
 #include "engine/controller/controller.h"
 #include "fixtures/simulated/modules.h"
 #include "fixtures/simulated/site_resources.h"
@@ -18,7 +18,7 @@ static struct site site;
 static struct world_pair params[8];
 static const struct world_pair postgresql[] = {{"name", "postgresql.service"}, {"port", "5432"}};
 
-static char *slurp(const char *file, size_t *len)
+static char *read_file(const char *file, size_t *len)
 {
     FILE *f = fopen(file, "rb");
     char *text;
@@ -44,15 +44,15 @@ static struct policy *load_text(const char *name, const char *text, struct baton
         .file = name,
         .text = text,
         .len = strlen(text),
-        .add_globals = rewriter_register,
+        .add_globals = rewriter_register_lua_functions,
         .read = modules_read};
     struct policy *policy = NULL;
 
-    policy_new(&source, &site, NULL, sim_instance_world(sim, SIM_CONTROLLER), &policy, error);
+    policy_new(&source, &site, NULL, sim_daemon_io_interface(sim, SIM_CONTROLLER), &policy, error);
     return policy;
 }
 
-static struct policy *load(const char *name, struct baton_error *error)
+static struct policy *load_shipped_policy(const char *name, struct baton_error *error)
 {
     char file[512];
     size_t len;
@@ -60,43 +60,44 @@ static struct policy *load(const char *name, struct baton_error *error)
     struct policy *policy;
 
     snprintf(file, sizeof file, "%s/policies/%s", SOURCE_DIR, name);
-    text = slurp(file, &len);
+    text = read_file(file, &len);
     ck_assert_msg(text != NULL, "can't read %s", file);
     policy = load_text(name, text, error);
     free(text);
     return policy;
 }
 
-/* "service" is all services of the node. */
-static void up(int node, const char *thing, bool is_up)
+/* Sets each simulated item whose name begins with `resource` up or down, so "service" selects all
+ * services of the node. */
+static void set_resource_up(int node, const char *resource, bool is_up)
 {
     struct sim_node *at = &sim->node[node];
     bool found = false;
 
-    for (int i = 0; i < at->n_things; i++) {
-        if (strncmp(at->thing[i].name, thing, strlen(thing)) == 0) {
-            at->thing[i].up = is_up;
+    for (int i = 0; i < at->n_resources; i++) {
+        if (strncmp(at->resource[i].name, resource, strlen(resource)) == 0) {
+            at->resource[i].up = is_up;
             found = true;
         }
     }
-    if (strcmp(thing, "share") == 0) {
+    if (strcmp(resource, "share") == 0) {
         at->share = is_up ? SIM_SHARE_OK : SIM_SHARE_GONE;
     } else if (!found) {
-        sim_thing(at, thing)->up = is_up;
+        sim_node_find_or_add_resource(at, resource)->up = is_up;
     }
-    sim_changed(sim);
+    sim_recompute_availability(sim);
 }
 
-static bool is_up(int node, const char *thing)
+static bool is_up(int node, const char *resource)
 {
-    return sim_thing(&sim->node[node], thing)->up;
+    return sim_node_find_or_add_resource(&sim->node[node], resource)->up;
 }
 
-static void inject(enum sim_fault_kind kind, int node)
+static void inject_fault(enum sim_fault_kind kind, int node)
 {
     struct sim_fault fault = {.kind = kind, .place = SIM_NODE + node};
 
-    ck_assert_int_eq(sim_inject(sim, &fault, NULL), BATON_OK);
+    ck_assert_int_eq(sim_inject_fault(sim, &fault, NULL), BATON_OK);
 }
 
 static void set_up(void)
@@ -122,25 +123,26 @@ static void tear_down(void)
     controller_free(controller);
     controller = NULL;
     ck_assert_msg(
-        sim->count.two_ms == 0, "two nodes served for %lld ms\n%s", (long long)sim->count.two_ms,
-        sim->trace);
+        sim->count.split_brain_ms == 0, "two nodes served for %lld ms\n%s",
+        (long long)sim->count.split_brain_ms, sim->trace);
     sim_free(sim);
 }
 
-static void set(const char *name, const char *value)
+static void set_param(const char *name, const char *value)
 {
     ck_assert_int_lt(site.n_params, (int)(sizeof params / sizeof params[0]));
     params[site.n_params++] = (struct world_pair){name, value};
 }
 
-/* Start with server01 serving, and let it come to rest. */
-static void start(const char *name)
+/* Starts the controller with this policy, and runs until server01 is Active and server02
+ * Standby. */
+static void start_controller(const char *name)
 {
-    struct controller_setup setup = {.world = sim_instance_world(sim, SIM_CONTROLLER)};
+    struct controller_setup setup = {.world = sim_daemon_io_interface(sim, SIM_CONTROLLER)};
     struct baton_error error = {BATON_OK, ""};
 
     setup.memory = (struct group_memory){.owner = GROUP_NOBODY};
-    setup.policy = load(name, &error);
+    setup.policy = load_shipped_policy(name, &error);
     ck_assert_msg(setup.policy != NULL, "%s", error.text);
     controller = controller_new(&setup);
     sim_run(sim, 60000);
@@ -150,37 +152,37 @@ static void start(const char *name)
     sim->trace[0] = '\0';
 }
 
-static void start_hot(void)
+static void start_postfix_hot_standby(void)
 {
-    sim_moves_with_baton(sim, "address");
-    sim_serves_at_start(sim, 0);
+    sim_add_movable_resource(sim, "address");
+    sim_set_initially_active(sim, 0);
     for (int node = 0; node < 2; node++) {
-        up(node, "service:postfix", true);
-        up(node, "service:dovecot", true);
+        set_resource_up(node, "service:postfix", true);
+        set_resource_up(node, "service:dovecot", true);
     }
-    start("postfix-floating-ip.lua");
+    start_controller("postfix-floating-ip.lua");
 }
 
-static void ck_has(const char *part)
+static void assert_traced(const char *part)
 {
     ck_assert_msg(strstr(sim->trace, part) != NULL, "no \"%s\" in\n%s", part, sim->trace);
 }
 
-static void ck_has_not(const char *part)
+static void assert_not_traced(const char *part)
 {
     ck_assert_msg(strstr(sim->trace, part) == NULL, "\"%s\" in\n%s", part, sim->trace);
 }
 
-static void ck_owner(int node)
+static void assert_owner(int node)
 {
     ck_assert_msg(controller_group(controller)->owner == node, "%s", sim->trace);
 }
 
-/* Some verdict on some edge says so. */
-static void ck_why(const char *part)
+/* Asserts that the reason of at least one transition verdict contains `part`. */
+static void assert_verdict_reason(const char *part)
 {
-    struct controller_why why[16];
-    int n = controller_why(controller, why, 16);
+    struct controller_verdict why[16];
+    int n = controller_get_failover_verdicts(controller, why, 16);
     bool found = false;
 
     for (int i = 0; i < n; i++) {
@@ -193,44 +195,44 @@ static void ck_why(const char *part)
 TEST(postfix_restarts_a_dead_service_in_place_and_nothing_moves)
 {
     set_up();
-    start_hot();
-    up(0, "service", false);
+    start_postfix_hot_standby();
+    set_resource_up(0, "service", false);
     sim_run(sim, 120000);
-    ck_has("restart in place on server01");
-    ck_has_not("FailingOver");
-    ck_owner(0);
+    assert_traced("restart in place on server01");
+    assert_not_traced("FailingOver");
+    assert_owner(0);
     tear_down();
 }
 
 TEST(postfix_moves_when_the_restart_does_not_help_and_moves_back)
 {
     set_up();
-    start_hot();
-    up(0, "service", false);
-    inject(SIM_REFUSE_START, 0);
+    start_postfix_hot_standby();
+    set_resource_up(0, "service", false);
+    inject_fault(SIM_REFUSE_START, 0);
     sim_run(sim, 100000);
-    ck_has("server02 Standby → FailingOver: server01 unhealthy for");
-    ck_has("imap failed 3 times: connection refused");
-    ck_has("server02 FailingOver → Active");
-    ck_owner(1);
-    inject(SIM_OBEY, 0);
-    up(0, "service", true);
+    assert_traced("server02 Standby → FailingOver: server01 unhealthy for");
+    assert_traced("imap failed 3 times: connection refused");
+    assert_traced("server02 FailingOver → Active");
+    assert_owner(1);
+    inject_fault(SIM_ALLOW_START_STOP, 0);
+    set_resource_up(0, "service", true);
     sim_run(sim, 600000);
-    ck_why("server01 healthy for");
+    assert_verdict_reason("server01 healthy for");
     sim_run(sim, 800000);
-    ck_has("server01 FailingBack → Active");
-    ck_owner(0);
+    assert_traced("server01 FailingBack → Active");
+    assert_owner(0);
     tear_down();
 }
 
 /* The status checks enter Lua 120 times, and scripted probes run. Health, guards and remediation
- * read nothing new. A guard that reads an age without need would run with each observation. */
-TEST(postfix_judges_nothing_anew_in_a_quiet_minute)
+ * stay cached. A guard that needlessly reads an age would run on each observation. */
+TEST(postfix_reevaluates_nothing_in_a_quiet_minute)
 {
     int64_t before;
 
     set_up();
-    start_hot();
+    start_postfix_hot_standby();
     before = policy_usage(controller_policy(controller)).entries;
     sim_run(sim, 120000);
     ck_assert_int_gt(policy_usage(controller_policy(controller)).entries - before, 140);
@@ -238,19 +240,19 @@ TEST(postfix_judges_nothing_anew_in_a_quiet_minute)
     tear_down();
 }
 
-TEST(postfix_tuned_down_moves_within_a_second_and_mends_the_old_owner)
+TEST(postfix_with_short_timings_moves_within_a_second_and_repairs_the_old_owner)
 {
     set_up();
-    set("every", "0.2");
-    set("fall", "2");
-    set("timeout", "0.3");
-    set("restarts", "0");
-    start_hot();
-    up(0, "service", false);
+    set_param("every", "0.2");
+    set_param("fall", "2");
+    set_param("timeout", "0.3");
+    set_param("restarts", "0");
+    start_postfix_hot_standby();
+    set_resource_up(0, "service", false);
     sim_run(sim, 61000);
-    ck_has("server02 FailingOver → Active");
+    assert_traced("server02 FailingOver → Active");
     sim_run(sim, 70000);
-    ck_has("restart in place on server01");
+    assert_traced("restart in place on server01");
     ck_assert_msg(is_up(0, "service:postfix"), "%s", sim->trace);
     ck_assert_int_eq(controller_group(controller)->node[0].state, FSM_STANDBY);
     tear_down();
@@ -259,70 +261,70 @@ TEST(postfix_tuned_down_moves_within_a_second_and_mends_the_old_owner)
 TEST(postfix_stays_when_the_share_fails_everywhere)
 {
     set_up();
-    start_hot();
-    up(0, "share", false);
-    up(1, "share", false);
+    start_postfix_hot_standby();
+    set_resource_up(0, "share", false);
+    set_resource_up(1, "share", false);
     sim_run(sim, 200000);
-    ck_has("share failed on all nodes: there is no better place");
-    ck_has_not("FailingOver");
-    ck_owner(0);
+    assert_traced("share failed on all nodes: a move would not help");
+    assert_not_traced("FailingOver");
+    assert_owner(0);
     tear_down();
 }
 
 TEST(postfix_moves_when_the_share_fails_on_the_owner_alone)
 {
     set_up();
-    start_hot();
-    up(0, "share", false);
+    start_postfix_hot_standby();
+    set_resource_up(0, "share", false);
     sim_run(sim, 200000);
-    ck_has("server02 Standby → FailingOver: server01 unhealthy for");
-    ck_owner(1);
+    assert_traced("server02 Standby → FailingOver: server01 unhealthy for");
+    assert_owner(1);
     tear_down();
 }
 
-TEST(postfix_holds_when_a_dead_primary_can_not_be_seen_out)
+TEST(postfix_blocks_if_a_dead_primary_is_not_confirmed_stopped)
 {
     set_up();
-    start_hot();
-    inject(SIM_CRASH, 0);
+    start_postfix_hot_standby();
+    inject_fault(SIM_CRASH, 0);
     sim_run(sim, 300000);
-    ck_has("server01 is not confirmed stopped");
-    ck_has_not("restart in place");
-    ck_owner(0);
+    assert_traced("server01 is not confirmed stopped");
+    assert_not_traced("restart in place");
+    assert_owner(0);
     tear_down();
 }
 
-TEST(postfix_fences_a_dead_primary_where_it_is_told_to)
+TEST(postfix_fences_a_dead_primary_if_a_fence_is_set)
 {
     set_up();
-    set("fence", "hook");
+    set_param("fence", "hook");
     sim->fence = SIM_FENCE_WORKS;
-    start_hot();
-    inject(SIM_CRASH, 0);
+    start_postfix_hot_standby();
+    inject_fault(SIM_CRASH, 0);
     sim_run(sim, 200000);
-    ck_has("hook fence on server01");
-    ck_has("server02 FailingOver → Active");
-    ck_owner(1);
+    assert_traced("hook fence on server01");
+    assert_traced("server02 FailingOver → Active");
+    assert_owner(1);
     tear_down();
 }
 
 TEST(postfix_cold_stops_and_starts_the_service_with_the_move)
 {
     set_up();
-    set("standby", "cold");
-    sim_moves_with_baton(sim, "service:postfix");
-    sim_moves_with_baton(sim, "service:dovecot");
-    sim_moves_with_baton(sim, "address");
-    sim_serves_at_start(sim, 0);
-    start("postfix-floating-ip.lua");
-    up(0, "share", false);
+    set_param("standby", "cold");
+    sim_add_movable_resource(sim, "service:postfix");
+    sim_add_movable_resource(sim, "service:dovecot");
+    sim_add_movable_resource(sim, "address");
+    sim_set_initially_active(sim, 0);
+    start_controller("postfix-floating-ip.lua");
+    set_resource_up(0, "share", false);
     sim_run(sim, 200000);
-    ck_has("stop dovecot on server01");
-    ck_has("start postfix on server02");
-    ck_has("server02 FailingOver → Active");
+    assert_traced("stop dovecot on server01");
+    assert_traced("start postfix on server02");
+    assert_traced("server02 FailingOver → Active");
     ck_assert(!is_up(0, "service:postfix") && !is_up(0, "service:dovecot"));
     ck_assert(is_up(1, "service:postfix") && is_up(1, "service:dovecot"));
-    ck_owner(1);
+    assert_owner(1);
     tear_down();
 }
 
@@ -330,22 +332,22 @@ TEST(the_default_policy_moves_a_unit_with_its_address)
 {
     set_up();
     site_resources_set(&site, "unit", postgresql, 2);
-    set("restarts", "0");
-    sim_moves_with_baton(sim, "service:postgresql.service");
-    sim_moves_with_baton(sim, "address");
-    sim_serves_at_start(sim, 0);
-    start("default.lua");
-    up(0, "service", false);
+    set_param("restarts", "0");
+    sim_add_movable_resource(sim, "service:postgresql.service");
+    sim_add_movable_resource(sim, "address");
+    sim_set_initially_active(sim, 0);
+    start_controller("default.lua");
+    set_resource_up(0, "service", false);
     sim_run(sim, 100000);
-    ck_has("stop postgresql.service on server01");
-    ck_has("start postgresql.service on server02");
-    ck_has("server02 FailingOver → Active");
-    ck_owner(1);
+    assert_traced("stop postgresql.service on server01");
+    assert_traced("start postgresql.service on server02");
+    assert_traced("server02 FailingOver → Active");
+    assert_owner(1);
     tear_down();
 }
 
-/* Each of these stands in the trace, and in this order. */
-static void ck_order(const char *const *parts)
+/* Asserts that the trace contains all strings of `parts`, in that order. */
+static void assert_traced_in_order(const char *const *parts)
 {
     const char *at = sim->trace;
 
@@ -357,20 +359,20 @@ static void ck_order(const char *const *parts)
     }
 }
 
-static void start_windows(void)
+static void set_up_windows(void)
 {
     set_up();
     site.interface = NULL;
     site.share = "\\\\NAS01\\SmarterMail";
     site.node[0].transport = site.node[1].transport = "winrm";
     sim->ssh_port = 5986;
-    sim_moves_with_baton(sim, "address");
-    sim_moves_with_baton(sim, "service:MailService");
-    sim_moves_with_baton(sim, "service:pool-SmarterMail");
-    sim_serves_at_start(sim, 0);
+    sim_add_movable_resource(sim, "address");
+    sim_add_movable_resource(sim, "service:MailService");
+    sim_add_movable_resource(sim, "service:pool-SmarterMail");
+    sim_set_initially_active(sim, 0);
 }
 
-TEST(smartermail_moves_in_the_order_of_the_documents_scripts)
+TEST(smartermail_nlb_stops_and_starts_in_the_documented_order)
 {
     static const char *const order[] = {
         "step: stop NLB node on server01",     "step: stop pool SmarterMail on server01",
@@ -378,63 +380,63 @@ TEST(smartermail_moves_in_the_order_of_the_documents_scripts)
         "step: start MailService on server02", "step: start pool SmarterMail on server02",
         "server02 FailingOver → Active",       NULL};
 
-    start_windows();
-    set("restarts", "0");
-    set("failback", "false");
-    start("smartermail-nlb.lua");
-    up(0, "share", false);
+    set_up_windows();
+    set_param("restarts", "0");
+    set_param("failback", "false");
+    start_controller("smartermail-nlb.lua");
+    set_resource_up(0, "share", false);
     sim_run(sim, 400000);
-    ck_order(order);
+    assert_traced_in_order(order);
     ck_assert(!is_up(0, "service:MailService") && !is_up(0, "service:pool-SmarterMail"));
     ck_assert(is_up(1, "service:MailService") && is_up(1, "service:pool-SmarterMail"));
-    ck_owner(1);
+    assert_owner(1);
     tear_down();
 }
 
-TEST(smartermail_starts_only_the_pool_where_only_that_was_stopped)
+TEST(smartermail_starts_only_the_pool_if_only_the_pool_stopped)
 {
-    start_windows();
-    set("web_port", "0");
-    start("smartermail-nlb.lua");
-    up(0, "service:pool-SmarterMail", false);
+    set_up_windows();
+    set_param("web_port", "0");
+    start_controller("smartermail-nlb.lua");
+    set_resource_up(0, "service:pool-SmarterMail", false);
     sim_run(sim, 300000);
-    ck_has("restart in place on server01");
+    assert_traced("restart in place on server01");
     ck_assert(is_up(0, "service:pool-SmarterMail"));
-    ck_owner(0);
+    assert_owner(0);
     tear_down();
 }
 
 TEST(smartermail_on_linux_moves_its_unit_with_the_address)
 {
     set_up();
-    set("restarts", "0");
-    sim_moves_with_baton(sim, "service:smartermail.service");
-    sim_moves_with_baton(sim, "address");
-    sim_serves_at_start(sim, 0);
-    start("smartermail-linux.lua");
-    up(0, "service", false);
+    set_param("restarts", "0");
+    sim_add_movable_resource(sim, "service:smartermail.service");
+    sim_add_movable_resource(sim, "address");
+    sim_set_initially_active(sim, 0);
+    start_controller("smartermail-linux.lua");
+    set_resource_up(0, "service", false);
     sim_run(sim, 200000);
-    ck_has("stop smartermail.service on server01");
-    ck_has("start smartermail.service on server02");
-    ck_has("server02 FailingOver → Active");
-    ck_owner(1);
+    assert_traced("stop smartermail.service on server01");
+    assert_traced("start smartermail.service on server02");
+    assert_traced("server02 FailingOver → Active");
+    assert_owner(1);
     tear_down();
 }
 
-TEST(smartermail_is_held_where_no_port_is_watched)
+TEST(smartermail_stays_in_place_if_no_port_is_probed)
 {
     static const char *const ports[] = {
         "smtp_port", "submission_port", "imap_port", "pop3_port", "web_port"};
 
     set_up();
     for (size_t i = 0; i < sizeof(ports) / sizeof(ports[0]); i++)
-        set(ports[i], "0");
-    sim_moves_with_baton(sim, "service:smartermail.service");
-    sim_moves_with_baton(sim, "address");
-    sim_serves_at_start(sim, 0);
-    start("smartermail-linux.lua");
+        set_param(ports[i], "0");
+    sim_add_movable_resource(sim, "service:smartermail.service");
+    sim_add_movable_resource(sim, "address");
+    sim_set_initially_active(sim, 0);
+    start_controller("smartermail-linux.lua");
     sim_run(sim, 100000);
-    ck_owner(0);
+    assert_owner(0);
     tear_down();
 }
 
@@ -443,16 +445,16 @@ TEST(smartermail_with_an_api_and_no_such_secret_is_refused)
     struct baton_error error = {BATON_OK, ""};
 
     set_up();
-    set("api_url", "https://mail.example.org");
-    set("api_user", "admin");
-    set("api_secret", "admin");
-    ck_assert_ptr_null(load("smartermail-linux.lua", &error));
+    set_param("api_url", "https://mail.example.org");
+    set_param("api_user", "admin");
+    set_param("api_secret", "admin");
+    ck_assert_ptr_null(load_shipped_policy("smartermail-linux.lua", &error));
     ck_assert_msg(strstr(error.text, "no secret \"admin\"") != NULL, "%s", error.text);
     sim_free(sim);
 }
 
-/* A part of a path would be found in the middle of any text, and a copy would look for it in a
- * folder that nobody named. */
+/* Paths must be absolute: a relative path would match in the middle of any text, and a copy would
+ * resolve it in an unintended directory. */
 static const struct {
     const char *policy, *name, *value;
     bool fine;
@@ -470,23 +472,23 @@ static const struct {
     {"smartermail-nlb.lua", "failover_file", "failoverConfig.xml", false},
 };
 
-TEST_EACH(smartermail_wants_whole_paths, COUNT(paths))
+TEST_EACH(smartermail_requires_absolute_paths, COUNT(paths))
 {
     struct baton_error error = {BATON_OK, ""};
     struct policy *policy;
 
     if (strstr(paths[_i].policy, "nlb") != NULL) {
-        start_windows();
+        set_up_windows();
     } else {
         set_up();
     }
-    set(paths[_i].name, paths[_i].value);
-    policy = load(paths[_i].policy, &error);
+    set_param(paths[_i].name, paths[_i].value);
+    policy = load_shipped_policy(paths[_i].policy, &error);
     if (paths[_i].fine) {
         ck_assert_msg(policy != NULL, "%s: %s", paths[_i].value, error.text);
         policy_free(policy);
     } else {
-        ck_assert_msg(policy == NULL, "%s is taken", paths[_i].value);
+        ck_assert_msg(policy == NULL, "%s was accepted", paths[_i].value);
         ck_assert_msg(strstr(error.text, paths[_i].name) != NULL, "%s", error.text);
         ck_assert_msg(strstr(error.text, "an absolute path") != NULL, "%s", error.text);
     }
@@ -499,7 +501,7 @@ TEST(the_default_policy_refuses_a_unit_without_a_name_with_file_and_line)
 
     set_up();
     site_resources_set(&site, "unit", postgresql + 1, 1);
-    ck_assert_ptr_null(load("default.lua", &error));
+    ck_assert_ptr_null(load_shipped_policy("default.lua", &error));
     ck_assert_msg(strstr(error.text, "baton.xml:4") != NULL, "%s", error.text);
     ck_assert_msg(strstr(error.text, "name is missing") != NULL, "%s", error.text);
     sim_free(sim);
@@ -507,7 +509,7 @@ TEST(the_default_policy_refuses_a_unit_without_a_name_with_file_and_line)
 
 /* ---- The stubs ------------------------------------------------------------------------------ */
 
-/* Every global of a policy, in order, one log line each. */
+/* A policy that logs the name of each non-standard global, one per line. */
 static const char globals_lua[] =
     "local standard = { _G = 1, _VERSION = 1, arg = 1 }\n"
     "for _, name in ipairs { 'assert', 'error', 'getmetatable', 'ipairs', 'next', 'pairs', "
@@ -517,8 +519,8 @@ static const char globals_lua[] =
     "for name, value in pairs(_G) do if not standard[name] then log(name) end end\n"
     "for name in pairs(probe) do log('probe.' .. name) end\n";
 
-/* A definition in the stubs: "function NAME(" or "NAME = {}" at the start of a line. */
-static bool stub_has(const char *stubs, const char *name)
+/* Returns true if a line of the stubs begins with "function NAME(" or "NAME = ". */
+static bool has_stub(const char *stubs, const char *name)
 {
     char function[96], table[96];
 
@@ -527,8 +529,8 @@ static bool stub_has(const char *stubs, const char *name)
     return strstr(stubs, function) != NULL || strstr(stubs, table) != NULL;
 }
 
-/* Is the name one of the lines of the log? */
-static bool logged(const char *name)
+/* Returns true if a line of the log ends with the word `name`. */
+static bool is_logged(const char *name)
 {
     const char *line = sim->trace;
     size_t len = strlen(name);
@@ -545,7 +547,7 @@ static bool logged(const char *name)
     return false;
 }
 
-TEST_EACH(with_a_baton_on_every_node_nobody_needs_ssh, 3)
+TEST_EACH(no_policy_has_an_ssh_probe_in_peer_mode, 3)
 {
     static const char *const shipped[] = {
         "postfix-floating-ip.lua", "smartermail-linux.lua", "default.lua"};
@@ -557,7 +559,7 @@ TEST_EACH(with_a_baton_on_every_node_nobody_needs_ssh, 3)
         site_resources_set(&site, "unit", postgresql, 2);
     }
     site.self = "server01";
-    policy = load(shipped[_i], &error);
+    policy = load_shipped_policy(shipped[_i], &error);
     ck_assert_msg(policy != NULL, "%s", error.text);
     for (int i = 0; i < policy_table(policy)->rules.n_probes; i++) {
         ck_assert_str_ne(policy_table(policy)->rules.probe[i].name, "ssh");
@@ -574,11 +576,11 @@ TEST(the_stubs_name_every_global_that_a_policy_sees_and_no_other)
     int functions = 0;
 
     set_up();
-    stubs = slurp(SOURCE_DIR "/lua/types/baton.d.lua", &len);
+    stubs = read_file(SOURCE_DIR "/lua/types/baton.d.lua", &len);
     ck_assert_ptr_nonnull(stubs);
     sim->trace_level = WORLD_DEBUG;
     ck_assert_ptr_null(load_text("globals.lua", globals_lua, &error)); /* returns no policy */
-    ck_assert_msg(logged("probe.tcp"), "the log is\n%s\n%s", sim->trace, error.text);
+    ck_assert_msg(is_logged("probe.tcp"), "the log is\n%s\n%s", sim->trace, error.text);
 
     trace = strdup(sim->trace);
     for (line = strtok_r(trace, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
@@ -586,7 +588,7 @@ TEST(the_stubs_name_every_global_that_a_policy_sees_and_no_other)
 
         ck_assert_ptr_nonnull(name);
         ck_assert_msg(
-            stub_has(stubs, name + 1), "lua/types/baton.d.lua does not describe %s", name + 1);
+            has_stub(stubs, name + 1), "lua/types/baton.d.lua does not describe %s", name + 1);
     }
     free(trace);
 
@@ -595,7 +597,8 @@ TEST(the_stubs_name_every_global_that_a_policy_sees_and_no_other)
 
         ck_assert_int_eq(sscanf(at, "\nfunction %63[a-z0-9_.A-Z:]", name), 1);
         if (strchr(name, ':') == NULL) {
-            ck_assert_msg(logged(name), "a policy does not see %s, which the stubs describe", name);
+            ck_assert_msg(
+                is_logged(name), "a policy does not see %s, which the stubs describe", name);
             functions++;
         }
     }
@@ -604,8 +607,9 @@ TEST(the_stubs_name_every_global_that_a_policy_sees_and_no_other)
     sim_free(sim);
 }
 
-/* Fields of one class in the stubs against the names that the host lists in its error. */
-static void ck_class(const char *stubs, const char *class, const char *known)
+/* Asserts that a class in the stubs has exactly the fields that the host lists in the error message
+ * `known`. */
+static void assert_class_fields(const char *stubs, const char *class, const char *known)
 {
     char head[64], name[64], quoted[70];
     const char *at, *end;
@@ -642,14 +646,14 @@ TEST(the_stubs_name_every_field_of_group_and_node)
 {
     struct baton_error error = {BATON_OK, ""};
     size_t len;
-    char *stubs = slurp(SOURCE_DIR "/lua/types/baton.d.lua", &len);
+    char *stubs = read_file(SOURCE_DIR "/lua/types/baton.d.lua", &len);
 
     set_up();
     ck_assert_ptr_nonnull(stubs);
     ck_assert_ptr_null(load_text("x.lua", "return group.nodes[1].nosuch", &error));
-    ck_class(stubs, "Node", error.text);
+    assert_class_fields(stubs, "Node", error.text);
     ck_assert_ptr_null(load_text("x.lua", "return group.nosuch", &error));
-    ck_class(stubs, "Group", error.text);
+    assert_class_fields(stubs, "Group", error.text);
     free(stubs);
     sim_free(sim);
 }

@@ -1,3 +1,4 @@
+/* Tests that the instruction budget and the memory cap contain hostile Lua code. */
 #include "engine/policy/host.h"
 #include "fixtures/simulated/policy_fake.h"
 #include "unit.h"
@@ -6,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Scripts that would run for ever, or eat all memory, or fall through every net. Each is
- * tried as the policy's file, in fit, in a task and in a branch of a task. */
+/* Scripts that would loop forever, exhaust memory or evade error handling. Each runs as the policy
+ * file, in `health`, in a task and in a branch of a task. */
 static const struct {
     const char *name, *body;
-    const char *words; /* in the error */
+    const char *words; /* expected in the error message */
 } bombs[] = {
     {"endless loop", "while true do end", "budget"},
     {"endless loop under pcall", "pcall(function() while true do end end)", "budget"},
@@ -32,11 +33,11 @@ static const struct {
     {"a move without end", "table.move({}, 1, 1 << 50, 2)", "budget"},
     {"an insert without end",
      "table.insert(setmetatable({}, { __len = function() return 1 << 50 end }), 1, 1)",
-     "__len of their own"},
+     "__len metamethod"},
     {"a concat without end",
      "table.concat(setmetatable({}, { __len = function() return 1 << 50 end,"
      "__index = function() return '' end }))",
-     "__len of their own"},
+     "__len metamethod"},
     {"a pattern without end", "return (('a'):rep(5000)):find(('.-'):rep(30) .. 'b')", "budget"},
     {"a pattern without end in gsub", "return (('a'):rep(5000)):gsub(('a*'):rep(30) .. 'b', '')",
      "budget"},
@@ -75,8 +76,8 @@ static const struct {
     {"unpack without end", "return table.unpack({}, 1, 1e7)", ""},
 };
 
-/* Clean: an error of that kind that begins with a file of the policy and a line. */
-static void check_clean(int i, const char *where, const char *text)
+/* Asserts that the error begins with a file and line of the policy, and has the expected text. */
+static void check_error_text(int i, const char *where, const char *text)
 {
     int line = 0;
 
@@ -90,16 +91,16 @@ static void check_clean(int i, const char *where, const char *text)
 
 FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
 
-TEST_EACH(at_load, COUNT(bombs))
+TEST_EACH(hostile_code_is_stopped_at_load, COUNT(bombs))
 {
-    enum baton_err err = fake_try(bombs[_i].body, strlen(bombs[_i].body), 0, 0);
+    enum baton_err err = fake_try_load(bombs[_i].body, strlen(bombs[_i].body), 0, 0);
 
     ck_assert_msg(err == BATON_LIMIT || err == BATON_INVALID, "%s: %d", bombs[_i].name, err);
     ck_assert_ptr_null(fake_policy);
-    check_clean(_i, "at load", fake_error.text);
+    check_error_text(_i, "at load", fake_error.text);
 }
 
-TEST_EACH(in_fit, COUNT(bombs))
+TEST_EACH(hostile_code_is_stopped_in_health, COUNT(bombs))
 {
     struct policy_verdict verdict;
     char keys[1024];
@@ -109,21 +110,21 @@ TEST_EACH(in_fit, COUNT(bombs))
         "health = function(node) if node.name == 'server02' then return true end\n"
         "%s end",
         bombs[_i].body);
-    fake_load(fake_with(keys));
+    fake_load(fake_make_policy(keys));
     for (int i = 0; i < 2; i++) {
-        enum baton_err err = policy_health(fake_policy, 0, &verdict, &fake_error);
+        enum baton_err err = policy_evaluate_health(fake_policy, 0, &verdict, &fake_error);
 
         ck_assert_msg(err == BATON_LIMIT || err == BATON_INVALID, "%s: %d", bombs[_i].name, err);
-        check_clean(_i, i == 0 ? "in fit" : "in healthy again", fake_error.text);
-        /* The host is as good as new. */
+        check_error_text(_i, i == 0 ? "in health" : "in health again", fake_error.text);
+        /* The host still works after the error. */
         ck_assert_msg(
-            policy_health(fake_policy, 1, &verdict, &fake_error) == BATON_OK, "%s",
+            policy_evaluate_health(fake_policy, 1, &verdict, &fake_error) == BATON_OK, "%s",
             fake_error.text);
         ck_assert_int_eq(verdict.answer, GROUP_YES);
     }
 }
 
-TEST_EACH(in_a_task, COUNT(bombs))
+TEST_EACH(hostile_code_is_stopped_in_a_task, COUNT(bombs))
 {
     struct fake_end end;
     char keys[1024];
@@ -133,17 +134,17 @@ TEST_EACH(in_a_task, COUNT(bombs))
         "fence = { action { run = function(node)\n"
         "if node.name == 'server02' then return true end sleep(1)\n%s end } }",
         bombs[_i].body);
-    fake_load(fake_with(keys));
-    end = fake_task(POLICY_FENCE, 0, 0, 10000);
+    fake_load(fake_make_policy(keys));
+    end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
-    if (strncmp(bombs[_i].body, "error(", 6) != 0) { /* error() is no broken rule */
+    if (strncmp(bombs[_i].body, "error(", 6) != 0) { /* error() is an ordinary failure */
         ck_assert_msg(end.result.broken, "%s: %s", bombs[_i].name, end.detail);
-        check_clean(_i, "in a task", end.detail);
+        check_error_text(_i, "in a task", end.detail);
     }
-    ck_assert_int_eq(fake_task(POLICY_FENCE, 0, 1, 10000).result.outcome, GROUP_OK);
+    ck_assert_int_eq(fake_run_task(POLICY_FENCE, 0, 1, 10000).result.outcome, GROUP_OK);
 }
 
-TEST_EACH(in_a_branch, COUNT(bombs))
+TEST_EACH(hostile_code_is_stopped_in_a_branch, COUNT(bombs))
 {
     struct fake_end end;
     char keys[1024];
@@ -155,93 +156,97 @@ TEST_EACH(in_a_branch, COUNT(bombs))
         "pcall(parallel, function() sleep(1) end, function() deadline(5, function()\n"
         "%s end) end) while true do pcall(sleep, 1) end end } }",
         bombs[_i].body);
-    fake_load(fake_with(keys));
-    end = fake_task(POLICY_FENCE, 0, 0, 10000);
+    fake_load(fake_make_policy(keys));
+    end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
-    ck_assert_int_eq(fake_running(), 0);
+    ck_assert_int_eq(fake_count_requests(), 0);
     if (strcmp(bombs[_i].words, "budget") == 0 || strcmp(bombs[_i].words, "memory cap") == 0) {
         ck_assert_msg(end.result.broken, "%s: %s", bombs[_i].name, end.detail);
-        check_clean(_i, "in a branch", end.detail);
+        check_error_text(_i, "in a branch", end.detail);
     }
-    ck_assert_int_eq(fake_task(POLICY_FENCE, 0, 1, 10000).result.outcome, GROUP_OK);
+    ck_assert_int_eq(fake_run_task(POLICY_FENCE, 0, 1, 10000).result.outcome, GROUP_OK);
 }
 
-/* ---- Other ways to be a nuisance ------------------------------------------------------------- */
+/* ---- Other abuse ---------------------------------------------------------------------------- */
 
-TEST(an_endless_module)
+TEST(endless_module_hits_the_budget)
 {
     const char *text = "require 'endless'";
 
-    ck_assert_int_eq(fake_try(text, strlen(text), 0, 200000), BATON_LIMIT);
+    ck_assert_int_eq(fake_try_load(text, strlen(text), 0, 200000), BATON_LIMIT);
     ck_assert_msg(strncmp(fake_error.text, "lua/endless.lua:2:", 18) == 0, "%s", fake_error.text);
 }
 
-/* Reading a field must run no code: it could take away what was read before. */
+/* Reading a field of a request must run no Lua code, which could free the fields already read. */
 TEST(requests_are_plain_tables)
 {
     struct fake_end end;
 
-    fake_load(fake_with("fence = { action { run = function()\n"
-                        "return exec(setmetatable({ command = { 'ok' } }, { __index = error }))\n"
-                        "end } }"));
-    end = fake_task(POLICY_FENCE, 0, 0, 10000);
+    fake_load(
+        fake_make_policy("fence = { action { run = function()\n"
+                         "return exec(setmetatable({ command = { 'ok' } }, { __index = error }))\n"
+                         "end } }"));
+    end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert(end.result.broken);
-    ck_assert_msg(strstr(end.detail, "exec wants a plain table") != NULL, "%s", end.detail);
-    ck_assert_int_eq(fake.started, 2); /* its deadline, and its end */
+    ck_assert_msg(strstr(end.detail, "exec must be given a plain table") != NULL, "%s", end.detail);
+    ck_assert_int_eq(fake.started, 2); /* the timers for its deadline and its end */
 }
 
-/* What the host keeps of a resource stays, whatever the script does to it later. */
+/* The host's data for a resource stays valid, whatever the script later does to the table. */
 TEST(a_name_for_the_simulator_outlives_its_table)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with("resources = { (function() kept = " FAKE_RESOURCE "\n"
-                        "kept.thing = ('service:'):rep(9) .. 'db' return kept end)() },\n"
-                        "health = function() kept.thing = nil local s = ('x'):rep(9000)\n"
-                        "for i = 1, 900 do local more = s .. i end return true end"));
-    ck_assert_int_eq(policy_health(fake_policy, 0, &verdict, &fake_error), BATON_OK);
-    ck_assert_ptr_nonnull(strstr(policy_table(fake_policy)->resource[0].thing, "service:db"));
+    fake_load(fake_make_policy("resources = { (function() kept = " FAKE_RESOURCE "\n"
+                               "kept.sim_name = ('service:'):rep(9) .. 'db' return kept end)() },\n"
+                               "health = function() kept.sim_name = nil local s = ('x'):rep(9000)\n"
+                               "for i = 1, 900 do local more = s .. i end return true end"));
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_OK);
+    ck_assert_ptr_nonnull(strstr(policy_table(fake_policy)->resource[0].sim_name, "service:db"));
 }
 
-TEST(branches_without_end)
+TEST(endless_branching_hits_a_limit)
+{
+    struct fake_end end;
+
+    fake_load(fake_make_policy(
+        "fence = { action { run = function(node)\n"
+        "while true do parallel(function() end, function() end) end end },\n"
+        "action { run = function() local function f() parallel(f, f) end f() end } }"));
+    end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
+    ck_assert(end.result.broken);
+    ck_assert_msg(
+        strstr(end.detail, "test.lua:5: the policy used up its budget") != NULL, "%s", end.detail);
+    end = fake_run_task(POLICY_FENCE, 1, 0, 10000);
+    ck_assert(end.result.broken);
+    ck_assert_msg(strstr(end.detail, "256 Lua coroutines") != NULL, "%s", end.detail);
+}
+
+TEST(loop_of_zero_sleeps_times_out)
 {
     struct fake_end end;
 
     fake_load(
-        fake_with("fence = { action { run = function(node)\n"
-                  "while true do parallel(function() end, function() end) end end },\n"
-                  "action { run = function() local function f() parallel(f, f) end f() end } }"));
-    end = fake_task(POLICY_FENCE, 0, 0, 10000);
-    ck_assert(end.result.broken);
-    ck_assert_msg(strstr(end.detail, "test.lua:5: used up its budget") != NULL, "%s", end.detail);
-    end = fake_task(POLICY_FENCE, 1, 0, 10000);
-    ck_assert(end.result.broken);
-    ck_assert_msg(strstr(end.detail, "256 tasks and branches") != NULL, "%s", end.detail);
-}
-
-TEST(sleeps_of_no_time)
-{
-    struct fake_end end;
-
-    fake_load(fake_with("fence = { action { run = function() while true do sleep(0) end end } }"));
-    end = fake_task(POLICY_FENCE, 0, 0, 10000);
+        fake_make_policy("fence = { action { run = function() while true do sleep(0) end end } }"));
+    end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_str_eq(end.detail, "timed out after 10 s");
     ck_assert_int_eq(end.at_ms, 11000);
 }
 
-TEST(more_tasks_than_there_may_be)
+TEST(tasks_beyond_the_limit_are_refused)
 {
     struct fake_end end = {0};
 
-    fake_load(fake_with("fence = { action { run = function() sleep(5) end } }"));
+    fake_load(fake_make_policy("fence = { action { run = function() sleep(5) end } }"));
     for (int i = 0; i < POLICY_TASKS_MAX; i++) {
-        ck_assert_ptr_nonnull(policy_run(
-            fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error));
+        ck_assert_ptr_nonnull(policy_start_task(
+            fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_on_task_done, &end,
+            &fake_error));
     }
-    ck_assert_ptr_null(policy_run(
-        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error));
+    ck_assert_ptr_null(policy_start_task(
+        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_on_task_done, &end, &fake_error));
     ck_assert_int_eq(fake_error.code, BATON_LIMIT);
-    fake_idle();
+    fake_run_until_idle();
     ck_assert_int_eq(end.count, POLICY_TASKS_MAX);
 }
 
@@ -249,30 +254,32 @@ TEST(a_policy_with_running_tasks_is_freed)
 {
     struct fake_end end = {0};
 
-    fake_load(fake_with("fence = { action { run = function() parallel(function() sleep(5) end,\n"
-                        "function() deadline(3, sleep, 2) end) end } }"));
+    fake_load(
+        fake_make_policy("fence = { action { run = function() parallel(function() sleep(5) end,\n"
+                         "function() deadline(3, sleep, 2) end) end } }"));
     for (int i = 0; i < 20; i++) {
-        policy_run(
-            fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error);
+        policy_start_task(
+            fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_on_task_done, &end,
+            &fake_error);
     }
-    ck_assert_int_gt(fake_running(), 40);
+    ck_assert_int_gt(fake_count_requests(), 40);
     policy_free(fake_policy);
     fake_policy = NULL;
-    ck_assert_int_eq(fake_running(), 0);
-    fake_until(20000);
+    ck_assert_int_eq(fake_count_requests(), 0);
+    fake_run_until(20000);
     ck_assert_int_eq(end.count, 0);
 }
 
-/* Every cap from nothing up to what it takes: a clean refusal each time. */
+/* Tries memory caps from almost zero up to the required size. Each must give a clean error. */
 TEST(any_memory_cap_is_survived)
 {
-    const char *text = fake_with("probes = { a = probe.smtp { }, b = probe.share { } }");
+    const char *text = fake_make_policy("probes = { a = probe.smtp { }, b = probe.share { } }");
     enum baton_err err = BATON_LIMIT;
     int refused = 0;
 
     for (size_t cap = 500; err != BATON_OK; cap += cap < 40000 ? 97 : 1009) {
         ck_assert_uint_lt(cap, 1 << 20);
-        err = fake_try(text, strlen(text), cap, 0);
+        err = fake_try_load(text, strlen(text), cap, 0);
         if (err != BATON_OK) {
             ck_assert_int_eq(err, BATON_LIMIT);
             ck_assert_msg(strstr(fake_error.text, "memory cap") != NULL, "%s", fake_error.text);
@@ -285,12 +292,12 @@ TEST(any_memory_cap_is_survived)
 
 TEST(any_instruction_budget_is_survived)
 {
-    const char *text = fake_with("probes = { a = probe.smtp { }, b = probe.share { } }");
+    const char *text = fake_make_policy("probes = { a = probe.smtp { }, b = probe.share { } }");
     enum baton_err err = BATON_LIMIT;
 
     for (int budget = 1; err != BATON_OK; budget += 37) {
         ck_assert_int_lt(budget, 100000);
-        err = fake_try(text, strlen(text), 0, budget);
+        err = fake_try_load(text, strlen(text), 0, budget);
         if (err != BATON_OK) {
             ck_assert_int_eq(err, BATON_LIMIT);
             ck_assert_msg(strstr(fake_error.text, "budget") != NULL, "%s", fake_error.text);
@@ -298,12 +305,12 @@ TEST(any_instruction_budget_is_survived)
     }
 }
 
-/* A task under a memory cap that leaves ever less room ends, one way or the other. */
-TEST(tasks_under_a_tight_cap)
+/* Under any tight memory cap a task ends, with success or with a limit error. */
+TEST(tasks_end_under_a_tight_memory_cap)
 {
-    const char *text = fake_with("fence = { action { run = function(node) local t = {}\n"
-                                 "for i = 1, 200 do t[i] = parallel(function() sleep(0.01)\n"
-                                 "return ('x'):rep(i * 10) end) end end } }");
+    const char *text = fake_make_policy("fence = { action { run = function(node) local t = {}\n"
+                                        "for i = 1, 200 do t[i] = parallel(function() sleep(0.01)\n"
+                                        "return ('x'):rep(i * 10) end) end end } }");
     struct group *group = NULL;
     size_t loaded;
 
@@ -315,14 +322,14 @@ TEST(tasks_under_a_tight_cap)
     for (size_t cap = loaded; cap < loaded + 380000; cap += 9973) {
         struct fake_end end = {0};
 
-        if (fake_try(text, strlen(text), cap, 0) != BATON_OK) {
+        if (fake_try_load(text, strlen(text), cap, 0) != BATON_OK) {
             continue;
         }
-        policy_bind(fake_policy, group);
-        if (policy_run(
-                fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 60000, fake_done, &end,
+        policy_bind_group(fake_policy, group);
+        if (policy_start_task(
+                fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 60000, fake_on_task_done, &end,
                 &fake_error) != NULL) {
-            fake_idle();
+            fake_run_until_idle();
             ck_assert_int_eq(end.count, 1);
             ck_assert(end.result.outcome == GROUP_OK || end.result.broken);
         }
@@ -332,58 +339,60 @@ TEST(tasks_under_a_tight_cap)
     }
 }
 
-/* Time goes on here, as in the live world. */
-TEST(who_breaks_a_limit_rests_before_the_next_task)
+/* Virtual time advances while Lua runs, as in the live world. */
+TEST(next_task_is_delayed_after_a_limit_is_exceeded)
 {
     struct fake_end first, second;
 
-    fake_load(fake_with("fence = { action { run = function(node)\n"
-                        "while node.name == 'server01' do end return true end } }"));
+    fake_load(fake_make_policy("fence = { action { run = function(node)\n"
+                               "while node.name == 'server01' do end return true end } }"));
     fake_metered = true;
-    first = fake_task(POLICY_FENCE, 0, 0, 10000);
+    first = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert(first.result.broken);
     ck_assert_ptr_nonnull(strstr(first.detail, "budget"));
-    second = fake_task(POLICY_FENCE, 0, 1, 10000);
+    second = fake_run_task(POLICY_FENCE, 0, 1, 10000);
     fake_metered = false;
     ck_assert_int_eq(second.result.outcome, GROUP_OK);
-    ck_assert_int_ge(second.at_ms - first.at_ms, 20); /* times as long as it took, a ms at least */
+    ck_assert_int_ge(second.at_ms - first.at_ms, 20); /* 20 times the run time of at least 1 ms */
 }
 
-TEST(an_answer_is_taken_also_while_others_rest)
+TEST(response_is_delivered_while_tasks_are_throttled)
 {
     struct fake_end asked = {0}, endless = {0};
 
-    fake_load(fake_with("fence = { action { run = function(node)\n"
-                        "while node.name == 'server01' do end\n"
-                        "local said = exec { command = { 'say', 'hello' } }\n"
-                        "return said.ok, said.out end } }"));
+    fake_load(fake_make_policy("fence = { action { run = function(node)\n"
+                               "while node.name == 'server01' do end\n"
+                               "local said = exec { command = { 'say', 'hello' } }\n"
+                               "return said.ok, said.out end } }"));
     fake_metered = true;
-    ck_assert_ptr_nonnull(policy_run(
-        fake_policy, POLICY_FENCE, 0, 1, fake.now_ms + 10000, fake_done, &asked, &fake_error));
-    ck_assert_ptr_nonnull(policy_run(
-        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 10000, fake_done, &endless, &fake_error));
-    ck_assert_uint_ne(fake_policy->rest, 0);
-    fake_idle();
+    ck_assert_ptr_nonnull(policy_start_task(
+        fake_policy, POLICY_FENCE, 0, 1, fake.now_ms + 10000, fake_on_task_done, &asked,
+        &fake_error));
+    ck_assert_ptr_nonnull(policy_start_task(
+        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 10000, fake_on_task_done, &endless,
+        &fake_error));
+    ck_assert_uint_ne(fake_policy->resume_timer, 0);
+    fake_run_until_idle();
     fake_metered = false;
     ck_assert(endless.result.broken);
     ck_assert_int_eq(asked.result.outcome, GROUP_OK);
     ck_assert_str_eq(asked.detail, "hello");
 }
 
-TEST(a_verdict_that_breaks_a_limit_is_not_asked_for_at_once)
+TEST(verdicts_are_throttled_after_a_limit_is_exceeded)
 {
     struct policy_verdict verdict;
     int64_t entries;
 
-    fake_load(fake_with("health = function(node) while true do end end"));
+    fake_load(fake_make_policy("health = function(node) while true do end end"));
     fake_metered = true;
-    ck_assert_int_eq(policy_health(fake_policy, 0, &verdict, &fake_error), BATON_LIMIT);
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_LIMIT);
     entries = fake_policy->limits.entries;
-    ck_assert_int_eq(policy_health(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
     ck_assert_ptr_nonnull(strstr(fake_error.text, "budget"));
     ck_assert_int_eq(fake_policy->limits.entries, entries);
-    fake_until(fake.now_ms + 2000);
-    ck_assert_int_eq(policy_health(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
+    fake_run_until(fake.now_ms + 2000);
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 1, &verdict, &fake_error), BATON_LIMIT);
     ck_assert_int_eq(fake_policy->limits.entries, entries + 1);
     fake_metered = false;
 }

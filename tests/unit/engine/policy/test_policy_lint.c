@@ -1,5 +1,5 @@
-/* Lint: each warning has a policy that gets it, on its line, and the shipped policies get
- * none. */
+/* Tests the policy linter: each warning is raised on the correct line, and the shipped policies
+ * raise none. */
 #include "engine/policy/lint/lint.h"
 #include "fixtures/simulated/site_resources.h"
 #include "unit.h"
@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static char folder[64], file[96], said[8192];
+static char folder[64], file[96], warnings[8192];
 static struct site site;
 static struct world_pair params[4];
 
@@ -40,25 +40,25 @@ static void tear_down(void)
     ck_assert_int_eq(rmdir(folder), 0);
 }
 
-/* "test.lua:3: text", one a line. */
-static void on_found(void *arg, const char *where, int line, const char *text)
+/* Appends a warning to `warnings` as one line: "test.lua:3: text". */
+static void on_warning(void *arg, const char *where, int line, const char *text)
 {
     const char *slash = strrchr(where, '/');
-    size_t used = strlen(said);
+    size_t used = strlen(warnings);
 
     (void)arg;
     snprintf(
-        said + used, sizeof said - used, "%s:%d: %s\n", slash == NULL ? where : slash + 1, line,
-        text);
+        warnings + used, sizeof warnings - used, "%s:%d: %s\n", slash == NULL ? where : slash + 1,
+        line, text);
 }
 
 static int lint_file(const char *path)
 {
-    struct loader_want want = {
+    struct loader_options want = {
         .file = path,
         .lua_directory = SOURCE_DIR "/lua",
         .site = &site,
-        .world = loader_world(),
+        .world = loader_stub_io_interface(),
     };
     struct baton_error error = {0};
     struct policy *policy = NULL;
@@ -66,10 +66,10 @@ static int lint_file(const char *path)
     size_t len;
     int count = -1;
 
-    said[0] = '\0';
-    ck_assert_msg(loader_policy(&want, &policy, &error) == BATON_OK, "%s", error.text);
-    ck_assert_int_eq(loader_read(path, &source, &len, &error), BATON_OK);
-    count = lint_policy(policy, source, on_found, NULL);
+    warnings[0] = '\0';
+    ck_assert_msg(loader_load_policy(&want, &policy, &error) == BATON_OK, "%s", error.text);
+    ck_assert_int_eq(loader_read_file(path, &source, &len, &error), BATON_OK);
+    count = lint_policy(policy, source, on_warning, NULL);
     free(source);
     policy_free(policy);
     return count;
@@ -86,9 +86,9 @@ static int lint_text(const char *text)
     return lint_file(file);
 }
 
-/* A policy with nothing odd about it, but for `keys`, which begin on line 9; those that they
- * name are left out of the rest. */
-static const char *policy_with(const char *keys)
+/* Returns a policy that has no warnings of its own, with `keys` inserted from line 9. These replace
+ * the default keys of the same name. */
+static const char *build_policy_text(const char *keys)
 {
     static const struct {
         const char *key, *text;
@@ -110,7 +110,7 @@ static const char *policy_with(const char *keys)
         "local function state(r) return r.ok and 'running' or r.failed and 'stopped' or nil end\n"
         "local up = action { name = 'up', run = run, effect = 'address.add' }\n"
         "local function kind(own) return require('resource').new { kind = 'test', address = true, "
-        "name = own.name or 'r', thing = 'address', start = own.start or run, "
+        "name = own.name or 'r', sim_name = 'address', start = own.start or run, "
         "stop = own.stop or run, kill = own.kill, status = own.status or { 'true' } } end\n"
         "return policy {\n"
         "defaults = false,\n"
@@ -128,7 +128,7 @@ static const char *policy_with(const char *keys)
     return text;
 }
 
-/* ---- What is found -------------------------------------------------------------------- */
+/* ---- Policies with warnings ----------------------------------------------------------- */
 
 static const struct {
     const char *keys, *place, *words;
@@ -144,32 +144,33 @@ static const struct {
     {"transitions = {\n{ from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(0) } "
      "},",
      "test.lua:10: ",
-     "this failback is wanted (\"server01 preferred, healthy for 0 s\") as soon as"},
+     "this failback is requested (\"server01 preferred, healthy for 0 s\") as soon as"},
     {"transitions = { { from = 'Standby', to = 'FailingOver',\nwhen = function() return true end } "
      "},",
      "test.lua:9: ",
-     "this failover is wanted (\"the guard holds\") although the active node serves"},
+     "this failover is requested (\"the guard returned true\") although the active node serves"},
     {"remediation = {\n{ when = function(node) return node.smtp.failed end, run = up,\n"
      "attempts = 3, within = 20 } },",
      "test.lua:3: ", "remediation up: 3 attempts of up to 10 s do not fit into within = 20"},
     {"resources = kind { status = function() return state(tcp { host = 'x', port = 25 }) end },",
      "test.lua:6: ",
-     "a status says \"stopped\" if only a port does not answer, which does not count"},
+     "reports \"stopped\" only because a port does not answer, which Baton ignores"},
     {"health = function(node)\nreturn node.smtp.ok and node.nonsense end,",
-     "test.lua:10: ", "a verdict raises an error, and the group would hold: "},
+     "test.lua:10: ", "; this error would block the group"},
 };
 
-/* Each of these gets one warning, which names the mistake, and none for what follows from it. */
+/* Each of these gets one warning that names the mistake, and none for its consequences. */
 static const struct {
     const char *keys, *start;
 } mistakes[] = {
-    {"\nhealth = function(node) local ok = node.smtp.ok end,", "10: health ends without a return"},
+    {"\nhealth = function(node) local ok = node.smtp.ok end,",
+     "10: the health function ends without a return"},
     {"health = function(node) if node.smtp.failed then return false end end,",
-     "9: health ends without a return"},
+     "9: the health function ends without a return"},
     {"health = function(node) if node.smtp.ok then return true end end,",
-     "9: health ends without a return"},
+     "9: the health function ends without a return"},
     {"health = function(node) return (function() local _ = node.smtp.ok end)() and true end,",
-     "9: health returns nil and never true"},
+     "9: the health function returns nil and never true"},
     {"health = function(node)\nreturn node.smtp and true end,",
      "10: node.smtp is the probe, not its"},
     {"health = function(node)\nreturn node.smtp end,", "10: node.smtp is the probe"},
@@ -201,32 +202,33 @@ static const struct {
      "10: timeout: 2000 looks like milliseconds"},
     {"resources = kind { status = function(node)\n"
      "return node:exec { command = { 'x' } }.ok and 'running' or 'stopped' end },",
-     "10: a status takes \"no answer\" for \"stopped\""},
+     "10: a status function treats \"no answer\" as \"stopped\""},
     {"resources = kind { status = function() return state(http { url = 'http://x' }) end },",
-     "9: a status takes \"no answer\""},
+     "9: a status function treats \"no answer\""},
     {"resources = kind { status = function(node) return state(node.smtp) end },",
-     "6: a status takes \"no answer\""},
-    /* It shows only if the other resource gets its answer. */
+     "6: a status function treats \"no answer\""},
+    /* This mistake is visible only if the status of the other resource gets an answer. */
     {"resources = { kind { name = 'a', status = function(node) return state(run(node)) end },\n"
      "kind { status = function(n) return state(n:exec { command = { 'x' } }) or 'stopped' end } },",
-     "10: a status takes \"no answer\""},
+     "10: a status function treats \"no answer\""},
 };
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST_EACH(a_common_mistake_is_named_once, COUNT(mistakes))
 {
-    int count = lint_text(policy_with(mistakes[_i].keys));
+    int count = lint_text(build_policy_text(mistakes[_i].keys));
     const char *start = mistakes[_i].start;
 
-    ck_assert_msg(count == 1, "%s\n%s", mistakes[_i].keys, said);
-    ck_assert_msg(strncmp(said + strlen("test.lua:"), start, strlen(start)) == 0, "%s", said);
+    ck_assert_msg(count == 1, "%s\n%s", mistakes[_i].keys, warnings);
+    ck_assert_msg(
+        strncmp(warnings + strlen("test.lua:"), start, strlen(start)) == 0, "%s", warnings);
 }
 
 TEST(an_expression_without_return_does_not_load_and_says_why)
 {
     static const char text[] = "return policy {\nhealth = function(node) node.smtp.ok end }";
-    struct loader_want want = {.lua_directory = SOURCE_DIR "/lua"};
+    struct loader_options want = {.lua_directory = SOURCE_DIR "/lua"};
     struct policy_source source = {
         .file = "a.lua",
         .text = text,
@@ -237,27 +239,28 @@ TEST(an_expression_without_return_does_not_load_and_says_why)
     struct baton_error error = {0};
     struct policy *policy;
 
-    ck_assert_int_ne(policy_new(&source, &site, NULL, loader_world(), &policy, &error), BATON_OK);
+    ck_assert_int_ne(
+        policy_new(&source, &site, NULL, loader_stub_io_interface(), &policy, &error), BATON_OK);
     ck_assert_msg(strstr(error.text, "a.lua:2: ") == error.text, "%s", error.text);
-    ck_assert_msg(strstr(error.text, "is a return missing?") != NULL, "%s", error.text);
+    ck_assert_msg(strstr(error.text, "a return is missing") != NULL, "%s", error.text);
 }
 
-TEST(a_setting_that_is_nearly_a_parameter_is_found)
+TEST(misspelt_setting_is_found)
 {
     static char config[] = "baton.xml";
     struct site_origin origin = {"9", config, 7};
-    const char *text = policy_with("settle = param.delay or 5,");
+    const char *text = build_policy_text("settle = param.delay or 5,");
 
     params[0] = (struct world_pair){"dealy", origin.value};
-    params[1] = (struct world_pair){"sudo", "true"}; /* The library reads it. */
+    params[1] = (struct world_pair){"sudo", "true"}; /* read by the Lua library */
     site.origin = &origin;
     site.n_origins = 1;
     site.n_params = 2;
     ck_assert_int_eq(lint_text(text), 1);
-    ck_assert_msg(strstr(said, "baton.xml:7: set name=\"dealy\"") == said, "%s", said);
-    ck_assert_msg(strstr(said, "did you mean \"delay\"?") != NULL, "%s", said);
+    ck_assert_msg(strstr(warnings, "baton.xml:7: set name=\"dealy\"") == warnings, "%s", warnings);
+    ck_assert_msg(strstr(warnings, "did you mean \"delay\"?") != NULL, "%s", warnings);
     params[0].name = "delay";
-    ck_assert_msg(lint_text(text) == 0, "%s", said);
+    ck_assert_msg(lint_text(text) == 0, "%s", warnings);
 }
 
 TEST(milliseconds_in_a_setting_are_found_in_the_configuration)
@@ -268,41 +271,43 @@ TEST(milliseconds_in_a_setting_are_found_in_the_configuration)
     params[0] = (struct world_pair){"every", origin.value};
     site.origin = &origin;
     site.n_params = site.n_origins = 1;
-    ck_assert_msg(lint_file(SOURCE_DIR "/policies/postfix-floating-ip.lua") == 1, "%s", said);
-    ck_assert_msg(strstr(said, "baton.xml:7: every: 2000 looks like milli") == said, "%s", said);
+    ck_assert_msg(lint_file(SOURCE_DIR "/policies/postfix-floating-ip.lua") == 1, "%s", warnings);
+    ck_assert_msg(
+        strstr(warnings, "baton.xml:7: every: 2000 looks like milli") == warnings, "%s", warnings);
 }
 
-TEST_EACH(what_is_odd_is_found_on_its_line, COUNT(odd))
+TEST_EACH(warning_is_reported_on_its_line, COUNT(odd))
 {
-    int count = lint_text(policy_with(odd[_i].keys));
+    int count = lint_text(build_policy_text(odd[_i].keys));
 
     ck_assert_msg(
-        strncmp(said, odd[_i].place, strlen(odd[_i].place)) == 0, "not on %s\n%s", odd[_i].place,
-        said);
-    ck_assert_msg(strstr(said, odd[_i].words) != NULL, "not \"%s\":\n%s", odd[_i].words, said);
+        strncmp(warnings, odd[_i].place, strlen(odd[_i].place)) == 0, "not on %s\n%s",
+        odd[_i].place, warnings);
+    ck_assert_msg(
+        strstr(warnings, odd[_i].words) != NULL, "not \"%s\":\n%s", odd[_i].words, warnings);
     ck_assert_int_ge(count, 1);
 }
 
-/* ---- What is not ---------------------------------------------------------------------- */
+/* ---- Policies without warnings -------------------------------------------------------- */
 
 static const char *const fine[] = {
     "",
-    /* read by what comes after another one has failed */
+    /* probes that `health` reads only in some cases, because of short-circuit evaluation */
     "probes = { smtp = probe.smtp {}, imap = probe.imap {}, pop = probe.pop3 {} },\n"
     "health = function(node) return node.smtp.ok and node.imap.ok and node.pop.ok end,",
-    /* read by a guard only, and only while the owner is unhealthy */
+    /* a probe that only a guard reads, and only while the owner is unhealthy */
     "probes = { smtp = probe.smtp {}, lan = probe.tcp { port = 1, fall = 1 } },\n"
     "transitions = { { from = 'Standby', to = 'FailingOver', when = function(node, group)\n"
     "  local holder = group.active_node\n"
     "  return holder ~= nil and holder.healthy==false and not node.lan.failed end } },",
-    /* read by a remediation, and not by its status */
+    /* a probe whose value, but not its status, is read by a remediation */
     "probes = { smtp = probe.smtp {}, disk = probe.custom { run = run } },\n"
     "remediation = { { when = function(node) return node.disk.value > 9 end, run = up } },",
-    /* without fit all probes count */
+    /* without `health`, all probes count */
     "health = nil, probes = { smtp = probe.smtp {}, imap = probe.imap {} },",
-    /* a script's own time */
+    /* the timeout of a scripted probe may exceed its interval */
     "probes = { smtp = probe.custom { run = run, every = 1, timeout = 5 } },",
-    /* "can't say" for an unknown probe needs no return */
+    /* `health` needs no return value for an unknown probe */
     "health = function(node) if not node.smtp.unknown then return node.smtp.ok end end,",
     /* a probe that is kept in a variable, and not always read */
     "health = function(node) local smtp = node.smtp return not node.owns_group or smtp.ok end,",
@@ -310,15 +315,15 @@ static const char *const fine[] = {
     "probes = { smtp = probe.smtp { every = 21600, timeout = 300 } }, settle = 1800,",
     "transitions = { { from = 'Standby', to = 'FailingBack', when = preferred_healthy_for(18000) } "
     "},",
-    /* a second way to ask, if the first gets no answer */
+    /* a fallback request, in case the first gets no answer */
     "resources = kind { status = function(n) return state(run(n)) or state(run(n)) end },",
 };
 
-TEST_EACH(what_is_in_order_is_left_alone, COUNT(fine))
+TEST_EACH(correct_policy_gets_no_warning, COUNT(fine))
 {
-    int count = lint_text(policy_with(fine[_i]));
+    int count = lint_text(build_policy_text(fine[_i]));
 
-    ck_assert_msg(count == 0, "%s\n%s", fine[_i], said);
+    ck_assert_msg(count == 0, "%s\n%s", fine[_i], warnings);
 }
 
 static const struct {
@@ -344,9 +349,9 @@ TEST_EACH(shipped_policies_get_no_warning, COUNT(shipped))
         params[i] = shipped[_i].param[i];
     }
     site.n_params = i;
-    ck_assert_msg(lint_file(path) == 0, "%s:\n%s", shipped[_i].policy, said);
+    ck_assert_msg(lint_file(path) == 0, "%s:\n%s", shipped[_i].policy, warnings);
     site.self = "server01";
-    ck_assert_msg(lint_file(path) == 0, "%s among peers:\n%s", shipped[_i].policy, said);
+    ck_assert_msg(lint_file(path) == 0, "%s among peers:\n%s", shipped[_i].policy, warnings);
 }
 
 static const struct {
@@ -368,26 +373,26 @@ TEST_EACH(the_default_policy_gets_no_warning, COUNT(elements))
         site.floating = site.interface = site.share = site.gateway = NULL;
     }
     site_resources_set(&site, elements[_i].tag, elements[_i].attribute, elements[_i].n_attributes);
-    ck_assert_msg(lint_file(SOURCE_DIR "/policies/default.lua") == 0, "%s", said);
+    ck_assert_msg(lint_file(SOURCE_DIR "/policies/default.lua") == 0, "%s", warnings);
     site.self = "server01";
-    ck_assert_msg(lint_file(SOURCE_DIR "/policies/default.lua") == 0, "among peers:\n%s", said);
+    ck_assert_msg(lint_file(SOURCE_DIR "/policies/default.lua") == 0, "among peers:\n%s", warnings);
 }
 
-TEST(the_same_policy_gets_the_same_words)
+TEST(same_policy_gets_the_same_warnings)
 {
-    char first[sizeof said];
-    const char *text = policy_with("status_fall = 1,\n"
-                                   "probes = { a = probe.smtp {}, b = probe.smtp {}, smtp = "
-                                   "probe.smtp { fall = 1 } },");
+    char first[sizeof warnings];
+    const char *text = build_policy_text("status_fall = 1,\n"
+                                         "probes = { a = probe.smtp {}, b = probe.smtp {}, smtp = "
+                                         "probe.smtp { fall = 1 } },");
 
     ck_assert_int_eq(lint_text(text), 4);
-    snprintf(first, sizeof first, "%s", said);
+    snprintf(first, sizeof first, "%s", warnings);
     ck_assert_int_eq(lint_text(text), 4);
-    ck_assert_str_eq(first, said);
+    ck_assert_str_eq(first, warnings);
 }
 
-TEST(one_node_is_no_reason_to_stumble)
+TEST(single_node_causes_no_warning)
 {
     site.n_nodes = 1;
-    ck_assert_msg(lint_text(policy_with("")) == 0, "%s", said);
+    ck_assert_msg(lint_text(build_policy_text("")) == 0, "%s", warnings);
 }

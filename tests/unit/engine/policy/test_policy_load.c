@@ -1,3 +1,4 @@
+/* Tests the loading of a policy: its table, its error messages and its Lua sandbox. */
 #include "fixtures/simulated/policy_fake.h"
 #include "unit.h"
 
@@ -5,14 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Loading the text fails, and the error has these words; or NULL ends the list. */
+/* Loading `text` must fail with an error that begins with `place` and contains `words`. */
 struct refusal {
     const char *text, *place, *words;
 };
 
 FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
 
-TEST(reads_the_table)
+TEST(policy_table_is_parsed)
 {
     const struct policy_table *table;
     struct world_request request;
@@ -43,13 +44,13 @@ TEST(reads_the_table)
     ck_assert_int_eq(table->rules.probe[2].on, GROUP_ON_OWNER);
     ck_assert_int_eq(table->probe[2].timeout_ms, 500);
     ck_assert(!table->probe[2].scripted);
-    request = policy_probe_request(fake_policy, 0, 1);
+    request = policy_get_probe_request(fake_policy, 0, 1);
     ck_assert_str_eq(request.u.tcp.host, "10.9.0.100");
-    request = policy_probe_request(fake_policy, 2, 1);
+    request = policy_get_probe_request(fake_policy, 2, 1);
     ck_assert_int_eq(request.u.mail.port, 25);
     ck_assert_int_eq(request.timeout_ms, 500);
     ck_assert_str_eq(request.u.mail.host, "fd00::12");
-    request = policy_probe_request(fake_policy, 3, 1);
+    request = policy_get_probe_request(fake_policy, 3, 1);
     ck_assert_str_eq(request.u.http.url, "http://[fd00::12]:81/x");
     ck_assert_int_eq(table->status_every_ms, 4000);
     ck_assert_int_eq(table->rules.status_deadline_ms, 2000);
@@ -68,42 +69,42 @@ TEST(reads_the_table)
     ck_assert_int_eq(table->transition[1].line, 13);
 }
 
-TEST(a_tripwire_is_a_process_here_and_a_connection_elsewhere)
+TEST(tripwire_watches_a_process_locally_and_a_connection_remotely)
 {
     struct world_request wire;
 
-    fake_load(fake_with("probes = { smtp = probe.smtp { tripwire = '/run/x.pid' },\n"
-                        "  cmd = probe.exec { command = { 'x' }, asks = 'x.up', tripwire = "
-                        "'/run/x.pid' } }"));
-    ck_assert(!policy_tripwire_request(fake_policy, 0, 0, &wire));
-    ck_assert(policy_tripwire_request(fake_policy, 0, 1, &wire));
+    fake_load(fake_make_policy("probes = { smtp = probe.smtp { tripwire = '/run/x.pid' },\n"
+                               "  cmd = probe.exec { command = { 'x' }, query = 'x.up', tripwire = "
+                               "'/run/x.pid' } }"));
+    ck_assert(!policy_build_service_exit_watch(fake_policy, 0, 0, &wire));
+    ck_assert(policy_build_service_exit_watch(fake_policy, 0, 1, &wire));
     ck_assert_int_eq(wire.kind, WORLD_PROCESS);
     ck_assert_str_eq(wire.u.process.pid_file, "/run/x.pid");
-    ck_assert_str_eq(wire.u.process.asks, "x.up");
-    ck_assert(policy_tripwire_request(fake_policy, 1, 0, &wire));
+    ck_assert_str_eq(wire.u.process.query, "x.up");
+    ck_assert(policy_build_service_exit_watch(fake_policy, 1, 0, &wire));
     ck_assert_int_eq(wire.kind, WORLD_TCP);
-    ck_assert(wire.u.tcp.hold && wire.u.tcp.port == 25);
+    ck_assert(wire.u.tcp.stay_connected && wire.u.tcp.port == 25);
     ck_assert_pstr_eq(wire.u.tcp.expect, "220");
     ck_assert_str_eq(wire.u.tcp.host, "10.9.0.11");
-    ck_assert(policy_tripwire_request(fake_policy, 1, 1, &wire));
+    ck_assert(policy_build_service_exit_watch(fake_policy, 1, 1, &wire));
     ck_assert(wire.kind == WORLD_PROCESS && wire.u.process.port == 25);
 }
 
-TEST(the_digest_tells_texts_apart)
+TEST(digest_changes_with_the_policy_text)
 {
     static const char keys[] = "settle = 1";
     uint64_t digest;
 
-    fake_load(fake_with(keys));
-    ck_assert_int_eq(policy_line(fake_policy), 2);
+    fake_load(fake_make_policy(keys));
+    ck_assert_int_eq(policy_get_definition_line(fake_policy), 2);
     digest = policy_digest(fake_policy);
     fake_stop();
     fake_start();
-    fake_load(fake_with(keys));
+    fake_load(fake_make_policy(keys));
     ck_assert(policy_digest(fake_policy) == digest);
     fake_stop();
     fake_start();
-    fake_load(fake_with("settle = 2"));
+    fake_load(fake_make_policy("settle = 2"));
     ck_assert(policy_digest(fake_policy) != digest);
 }
 
@@ -120,33 +121,34 @@ static const struct refusal refusals[] = {
     {"error()", "test.lua:1:", "with a nil instead of a text"},
     {"error(setmetatable({}, { __tostring = function() error 'x' end }))", "test.lua:1:", "table"},
     {"\nexec { command = { 'id' } }", "test.lua:2:", "not in the policy file itself"},
-    {"\nreturn active_unhealthy_fr(6)", "test.lua:2:", "there is no \"active_unhealthy_fr\""},
+    {"\nreturn active_unhealthy_fr(6)",
+     "test.lua:2:", "undefined global variable \"active_unhealthy_fr\""},
     {"require 'nowhere'", "test.lua:1:", "there is no lua/nowhere.lua"},
     {"require '../x'", "test.lua:1:", "not a module name"},
-    {"require 'again'", "lua/again.lua:1:", "requires itself"},
-    {"return group.active_node", "test.lua:1:", "nothing has been observed yet"},
+    {"require 'again'", "test.lua:1:", "requires itself\n  lua/again.lua:1"},
+    {"return group.active_node", "test.lua:1:", "can't be read while the policy is being loaded"},
     {"group.name = 'x'", "test.lua:1:", "read-only"},
     {"\nsecret 'other'", "test.lua:2:", "no secret \"other\""},
     {"\nreturn probe.ftp {}", "test.lua:2:", "no probe.ftp; there are: address, alert, clock"},
-    {"\nlocal x = probe.tcp(5)", "test.lua:2:", "probe.tcp wants a table"},
+    {"\nlocal x = probe.tcp(5)", "test.lua:2:", "probe.tcp must be given a table"},
     {"return setmetatable({}, { __gc = function() end })", "test.lua:1:", "__gc"},
     {"return setmetatable({}, { __mode = 'k' })", "test.lua:1:", "__mode"},
     {"return ('%p'):format({})", "test.lua:1:", "%p"},
     {"return ('x'):rep(1 << 40)", "test.lua:1:", "longer than"},
 };
 
-TEST_EACH(refuses_a_file, COUNT(refusals))
+TEST_EACH(invalid_file_is_refused_with_its_line, COUNT(refusals))
 {
     const struct refusal *r = &refusals[_i];
 
-    ck_assert_int_eq(fake_try(r->text, strlen(r->text), 0, 0), BATON_INVALID);
+    ck_assert_int_eq(fake_try_load(r->text, strlen(r->text), 0, 0), BATON_INVALID);
     ck_assert_msg(
         strncmp(fake_error.text, r->place, strlen(r->place)) == 0, "%s: %s", r->text,
         fake_error.text);
     ck_assert_msg(strstr(fake_error.text, r->words) != NULL, "%s: %s", r->text, fake_error.text);
 }
 
-/* Keys of a policy; they begin on line 4. */
+/* Invalid keys of a policy. Their text is inserted from line 4. */
 static const struct refusal bad_keys[] = {
     {"transitions = {\n{ from = 'Standby', to = 'Active', when = function() end } }",
      "test.lua:5:", "FailingOver"},
@@ -155,64 +157,59 @@ static const struct refusal bad_keys[] = {
     {"transitions = {\n\n{ from = 'Standby', to = 'FailingOver', if_ = 1 } }",
      "test.lua:6:", "no key 'if_'; there are: from, to, when"},
     {"transitions = { { from = 'Standby', to = 'FailingOver' } }",
-     "test.lua:4:", "when wants a function"},
+     "test.lua:4:", "when must be a function"},
     {"\nprobes = { smtp = probe.smtp { prot = 25 } }",
      "test.lua:5:", "probe.smtp has no key 'prot'"},
-    {"probes = {\n a = probe.tcp { port = 70000 } }", "test.lua:5:", "port wants a whole number"},
+    {"probes = {\n a = probe.tcp { port = 70000 } }", "test.lua:5:", "port must be a whole number"},
     {"probes = {\n a = probe.tcp { port = '25' } }",
-     "test.lua:5:", "port wants a whole number from 1 to 65535, not the text \"25\""},
-    {"probes = {\n a = probe.tcp { } }", "test.lua:5:", "tcp wants port"},
-    {"probes = {\n a = probe.tcp { port = 1, tripwire = 1 } }",
-     "test.lua:5:", "tripwire wants true or the path of a pid file, not a number"},
-    {"probes = {\n a = probe.tcp { port = 1, tripwire = 'x.pid' } }",
-     "test.lua:5:", "tripwire wants true or the path of a pid file, not \"x.pid\""},
+     "test.lua:5:", "port must be a whole number from 1 to 65535, not the text \"25\""},
+    {"probes = {\n a = probe.tcp { } }", "test.lua:5:", "tcp must be given port"},
+    {"probes = {\n a = probe.tcp { port = 1, tripwire = 1 } }", "test.lua:5:",
+     "the probe option tripwire must be true or the absolute path of a pid file, not a number"},
+    {"probes = {\n a = probe.tcp { port = 1, tripwire = 'x.pid' } }", "test.lua:5:",
+     "the probe option tripwire must be true or the absolute path of a pid file, not \"x.pid\""},
     {"probes = {\n a = probe.exec { command = { 'x' }, tripwire = true } }",
-     "test.lua:5:", "a command has no connection"},
+     "test.lua:5:", "a command probe has no connection"},
     {"probes = {\n a = probe.tcp { port = 1, every = 'x' } }",
-     "test.lua:5:", "every wants seconds"},
-    {"probes = {\n a = probe.tcp { port = 1, every = 0 } }", "test.lua:5:", "at least"},
-    {"probes = {\n a = probe.tcp { port = 1, every = 0/0 } }", "test.lua:5:", "at least"},
+     "test.lua:5:", "every must be a number of seconds"},
+    {"probes = {\n a = probe.tcp { port = 1, every = 0 } }", "test.lua:5:", "the minimum is"},
+    {"probes = {\n a = probe.tcp { port = 1, every = 0/0 } }", "test.lua:5:", "the minimum is"},
     {"probes = {\n a = probe.tcp { port = 1, fall = 1.5 } }", "test.lua:5:", "whole number"},
     {"probes = {\n a = probe.tcp { port = 1, on = 'moon' } }",
      "test.lua:5:", "there are: all, active, others"},
     {"probes = {\n state = probe.tcp { port = 1 } }", "test.lua:5:", "field of that name"},
     {"probes = {\n exec = probe.tcp { port = 1 } }", "test.lua:5:", "field of that name"},
-    {"probes = { ['A b'] = probe.tcp { port = 1 } }", "test.lua:4:", "small letter"},
+    {"probes = { ['A b'] = probe.tcp { port = 1 } }", "test.lua:4:", "must begin with a-z"},
     {"probes = { a = {} }", "test.lua:4:", "make it with probe"},
-    {"probes = { probe.tcp { port = 1 } }", "test.lua:4:", "wants a name"},
+    {"probes = { probe.tcp { port = 1 } }", "test.lua:4:", "must have a name"},
     {"fence = { function() end }", "test.lua:4:", "item 1 is a function, not an action"},
     {"fence = {\naction { rn = 1 } }", "test.lua:5:", "an action has no key 'rn'"},
-    {"fence = {\naction { name = 'x' } }", "test.lua:5:", "neither run nor status"},
-    {"fence = {\naction { run = 5 } }", "test.lua:5:", "run wants a function"},
+    {"fence = {\naction { name = 'x' } }", "test.lua:5:", "neither a run nor a status function"},
+    {"fence = {\naction { run = 5 } }", "test.lua:5:", "run must be a function"},
     {"probes = { a = probe.exec { command = { 'true' }, every = 0.01 },\n"
      "b = probe.custom { run = function() end, every = 0.05 } }",
      "test.lua:", "240 scripts and programs a second; more than 200"},
-    {"remediation = { { when = 1 } }", "test.lua:4:", "when wants a function"},
-    {"remediation = {\n{ when = function() end } }", "test.lua:5:", "run wants an action"},
-    {"remediation = 5", "test.lua:2:", "remediation must be a table"},
+    {"remediation = { { when = 1 } }", "test.lua:4:", "when must be a function"},
+    {"remediation = {\n{ when = function() end } }", "test.lua:5:", "run must be an action"},
+    {"remediation = 5", "test.lua:4:", "remediation must be a table"},
     {"resources = require('address').floating(),\n"
      "remediation = {\n{ on = 'any', when = function() end,\n"
      "run = action { effect = 'address.add', run = function() end } } }",
-     "test.lua:6:", "two would serve; say on = \"active\""},
-    {"health = true", "test.lua:2:", "health wants a function"},
-    {"start = {}", "test.lua:2:", "no key 'start': list what"},
-    {"stop = {}", "test.lua:2:", "no key 'stop': list what"},
-    {"serving = {}", "test.lua:2:", "no key 'serving': each item"},
-    {"verify = {}", "test.lua:2:", "no key 'verify': give"},
-    {"own = {}", "test.lua:2:", "no key 'own': give"},
-    {"needed = {}", "test.lua:2:", "no key 'needed': list these"},
-    {"controls = {}", "test.lua:2:", "no key 'controls': list"},
-    {"healthy = {}", "test.lua:2:", "no key 'healthy': write health"},
-    {"remediations = {}", "test.lua:2:", "no key 'remediations': write remediation"},
+     "test.lua:6:", "a split brain; write on = \"active\""},
+    {"health = true", "test.lua:4:", "health must be a function"},
+    {"start = {}", "test.lua:4:", "no key 'start': list the services to start"},
+    {"stop = {}", "test.lua:4:", "no key 'stop': list the services to stop"},
+    {"healthy = {}", "test.lua:4:", "no key 'healthy'; did you mean health?"},
+    {"remediations = {}", "test.lua:4:", "no key 'remediations'; did you mean remediation?"},
     {"fence = {\naction { undo = nothing } }", "test.lua:5:", "an action has no key 'undo'"},
 };
 
-TEST_EACH(refuses_a_key, COUNT(bad_keys))
+TEST_EACH(invalid_key_is_refused_with_its_line, COUNT(bad_keys))
 {
     const struct refusal *r = &bad_keys[_i];
-    const char *text = fake_with(r->text);
+    const char *text = fake_make_policy(r->text);
 
-    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+    ck_assert_int_eq(fake_try_load(text, strlen(text), 0, 0), BATON_INVALID);
     ck_assert_msg(
         strncmp(fake_error.text, r->place, strlen(r->place)) == 0, "%s: %s", r->text,
         fake_error.text);
@@ -223,7 +220,7 @@ TEST(refuses_bytecode)
 {
     static const char bytecode[] = "\x1bLua\x54\x00\x19\x93\r\n\x1a\n";
 
-    ck_assert_int_eq(fake_try(bytecode, sizeof bytecode - 1, 0, 0), BATON_INVALID);
+    ck_assert_int_eq(fake_try_load(bytecode, sizeof bytecode - 1, 0, 0), BATON_INVALID);
     ck_assert_msg(strncmp(fake_error.text, "test.lua:1:", 11) == 0, "%s", fake_error.text);
     ck_assert_ptr_nonnull(strstr(fake_error.text, "binary"));
 }
@@ -234,7 +231,7 @@ TEST(the_error_has_a_traceback)
                        "local function outer() inner() return 1 end\n"
                        "outer()\n";
 
-    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+    ck_assert_int_eq(fake_try_load(text, strlen(text), 0, 0), BATON_INVALID);
     ck_assert_msg(
         strstr(fake_error.text, "\n  test.lua:1: in upvalue 'inner'") != NULL, "%s",
         fake_error.text);
@@ -242,8 +239,7 @@ TEST(the_error_has_a_traceback)
     ck_assert_ptr_nonnull(strstr(fake_error.text, "\n  test.lua:3"));
 }
 
-/* Each is true in the environment of a policy. */
-/* One literal each, however long. */
+/* Lua expressions that must be true in a policy's sandbox. Each is one literal, however long. */
 /* clang-format off */
 static const char *const truths[] = {
     "not pcall(function() return os end)",
@@ -259,6 +255,7 @@ static const char *const truths[] = {
     "string.dump == nil and math.randomseed == nil",
     "getmetatable('') == nil and getmetatable(group) == nil",
     "tostring({}) == 'table' and not pcall(function() return print end)",
+    "('%s %s'):format(setmetatable({}, { __name = 1 }), 2) == 'table 2'",
     "tostring(tostring) == 'function'",
     "('%s %s'):format({}, tostring) == 'table function'",
     "tostring(group.nodes[1]) == 'server01' and tostring(group) == 'mail'",
@@ -287,13 +284,13 @@ static const char *const truths[] = {
 };
 /* clang-format on */
 
-TEST_EACH(the_environment_is_closed, COUNT(truths))
+TEST_EACH(sandbox_exposes_only_the_permitted_library, COUNT(truths))
 {
     char text[1024];
 
     snprintf(text, sizeof text, "if not (%s) then error('not true', 0) end", truths[_i]);
     strncat(text, "\nreturn 5", sizeof text - strlen(text) - 1);
-    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+    ck_assert_int_eq(fake_try_load(text, strlen(text), 0, 0), BATON_INVALID);
     ck_assert_msg(
         strstr(fake_error.text, "must return policy") != NULL, "%s: %s", truths[_i],
         fake_error.text);

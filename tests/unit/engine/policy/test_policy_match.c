@@ -1,3 +1,4 @@
+/* Tests the sandbox's Lua pattern matching against the manual, stock Lua and the budget. */
 #include "engine/policy/host.h"
 #include "unit.h"
 
@@ -8,13 +9,13 @@
 #include <string.h>
 #include <time.h>
 
-#define PAIRS       (200000 / ONE_IN) /* of pattern and subject, at random */
+#define PAIRS       (200000 / ONE_IN) /* random pairs of pattern and subject */
 #define SUBJECT_MAX 14                /* bytes */
 #define PATTERN_MAX 10                /* pieces */
 #define PIECE_MAX   6                 /* bytes */
-#define ROUNDS_MAX  40                /* of one gmatch */
+#define ROUNDS_MAX  40                /* iterations of one gmatch */
 
-static struct policy policy; /* as far as limits_charge needs it */
+static struct policy policy; /* has only the fields that limits_charge_instructions needs */
 static struct world world;
 static lua_State *L;
 
@@ -24,8 +25,8 @@ static int64_t now_ms(struct world *still)
     return 0;
 }
 
-/* A state with two string libraries: `string`, with the functions of match.c in it, and
- * `stock`. */
+/* Creates a Lua state with two string libraries: `string` has the sandbox's pattern functions, and
+ * `stock` has Lua's own. */
 static void open_state(void)
 {
     static const struct world_ops ops = {.now_ms = now_ms};
@@ -51,9 +52,9 @@ static void close_state(void)
     lua_close(L);
 }
 
-/* ---- What the manual says ---------------------------------------------------------------- */
+/* ---- Behaviour specified by the Lua manual ----------------------------------------------- */
 
-/* Expressions and what they give, in Lua's own notation. */
+/* Expressions and their expected values, in Lua notation. */
 static const struct {
     const char *expression, *gives;
 } cases[] = {
@@ -115,7 +116,7 @@ static const struct {
     {"('\"it\\'s\"'):match('([\"\\']).-%1')", "'\"'"},
     {"('x'):match('()%1')", "nil"},
     {"('aXb'):match('((a)(X))(b)')", "'aX','a','X','b'"},
-    /* a capture is what the path that matched has made of it */
+    /* captures come from the successful path, after backtracking */
     {"('aab'):match('(a*)(a)b')", "'a','a'"},
     {"('aab'):match('(a-)(a*)b')", "'','aa'"},
     {"('aabab'):match('^(a+)b(a*)%1b$')", "nil"},
@@ -155,7 +156,7 @@ static const struct {
     {"('ab'):gsub('a', function(c) return (c:gsub('a', 'b')) end)", "'bb',1"},
     {"('a'):gsub('a', setmetatable({}, {__index = function(_, k) return k .. k end}))", "'aa',1"},
     {"(('x'):rep(3000)):gsub('x', 'yy') == ('y'):rep(6000)", "true"},
-    /* what is wrong is raised when a match gets there, not before */
+    /* a malformed pattern raises an error only when the match reaches the bad part */
     {"('x'):match('a%')", "nil"},
     {"('x'):match('a[')", "nil"},
     {"('x'):gsub('x', '(', 0)", "'x',0"},
@@ -200,8 +201,9 @@ static const struct {
      "attempt to yield across a C-call boundary"},
 };
 
-/* The values of an expression in Lua's notation, or the error, on the stack. */
-static bool evaluate(const char *expression)
+/* Evaluates an expression, and pushes its values in Lua notation or its error. Returns false on an
+ * error. */
+static bool evaluate_expression(const char *expression)
 {
     static const char frame[] =
         "local function all(f) local t = {} local function more(x, ...)\n"
@@ -223,25 +225,26 @@ FIXTURE(.set_up = open_state, .tear_down = close_state)
 TEST_EACH(patterns_do_what_the_manual_says, COUNT(cases))
 {
     ck_assert_msg(
-        evaluate(cases[_i].expression), "%s: %s", cases[_i].expression, lua_tostring(L, -1));
+        evaluate_expression(cases[_i].expression), "%s: %s", cases[_i].expression,
+        lua_tostring(L, -1));
     ck_assert_msg(
         strcmp(lua_tostring(L, -1), cases[_i].gives) == 0, "%s gives %s", cases[_i].expression,
         lua_tostring(L, -1));
 }
 
-TEST_EACH(mistakes_are_named, COUNT(errors))
+TEST_EACH(invalid_patterns_and_arguments_raise_errors, COUNT(errors))
 {
     ck_assert_msg(
-        !evaluate(errors[_i].expression), "%s gives %s", errors[_i].expression,
+        !evaluate_expression(errors[_i].expression), "%s gives %s", errors[_i].expression,
         lua_tostring(L, -1));
     ck_assert_msg(
         strstr(lua_tostring(L, -1), errors[_i].words) != NULL, "%s: %s", errors[_i].expression,
         lua_tostring(L, -1));
 }
 
-/* ---- The same as stock Lua ----------------------------------------------------------------- */
+/* ---- Comparison with stock Lua ------------------------------------------------------------ */
 
-struct reload_trial {
+struct match_trial {
     char subject[SUBJECT_MAX], pattern[PATTERN_MAX * PIECE_MAX], replacement[4 * PIECE_MAX];
     size_t subject_len, pattern_len, replacement_len;
     int replace_by; /* LUA_TSTRING, LUA_TTABLE or LUA_TFUNCTION */
@@ -277,17 +280,17 @@ static const struct piece words[] = {
     PIECE("x"), PIECE("%0"), PIECE("%1"), PIECE("%2"), PIECE("%%"), PIECE("%"), PIECE("\0"),
 };
 
-static int below(int n)
+static int random_below(int n)
 {
     return (int)(random() % n);
 }
 
-static size_t fill(char *text, const struct piece *from, int n_from, int n)
+static size_t fill_with_random_pieces(char *text, const struct piece *from, int n_from, int n)
 {
     size_t len = 0;
 
     while (n-- > 0) {
-        const struct piece *piece = &from[below(n_from)];
+        const struct piece *piece = &from[random_below(n_from)];
 
         memcpy(text + len, piece->text, piece->len);
         len += piece->len;
@@ -295,21 +298,24 @@ static size_t fill(char *text, const struct piece *from, int n_from, int n)
     return len;
 }
 
-static struct reload_trial draw(void)
+static struct match_trial generate_trial(void)
 {
     static const int types[] = {LUA_TSTRING, LUA_TSTRING, LUA_TTABLE, LUA_TFUNCTION};
-    struct reload_trial trial = {.replace_by = types[below(COUNT(types))]};
+    struct match_trial trial = {.replace_by = types[random_below(COUNT(types))]};
 
-    trial.subject_len = fill(trial.subject, bytes, COUNT(bytes), below(SUBJECT_MAX + 1));
-    trial.pattern_len = fill(trial.pattern, pieces, COUNT(pieces), below(PATTERN_MAX + 1));
-    trial.replacement_len = fill(trial.replacement, words, COUNT(words), below(5));
-    trial.init = below(4) > 0 ? 1 : below(2 * SUBJECT_MAX) - SUBJECT_MAX;
-    trial.max = below(4) > 0 ? SUBJECT_MAX + 1 : below(4) - 1;
+    trial.subject_len =
+        fill_with_random_pieces(trial.subject, bytes, COUNT(bytes), random_below(SUBJECT_MAX + 1));
+    trial.pattern_len = fill_with_random_pieces(
+        trial.pattern, pieces, COUNT(pieces), random_below(PATTERN_MAX + 1));
+    trial.replacement_len =
+        fill_with_random_pieces(trial.replacement, words, COUNT(words), random_below(5));
+    trial.init = random_below(4) > 0 ? 1 : random_below(2 * SUBJECT_MAX) - SUBJECT_MAX;
+    trial.max = random_below(4) > 0 ? SUBJECT_MAX + 1 : random_below(4) - 1;
     return trial;
 }
 
-/* All that the iterator on the top gives. [-1, +all] */
-static bool iterate(void)
+/* Replaces the iterator on top of the Lua stack with all its results. [-1, +all] */
+static bool drain_iterator(void)
 {
     int iterator = lua_gettop(L);
 
@@ -330,8 +336,10 @@ static bool iterate(void)
     return true;
 }
 
-/* [-0, +results], or the error */
-static bool call(const char *library, const char *function, const struct reload_trial *trial)
+/* Calls library.function on the trial. Pushes the results, or pushes the error and returns
+ * false. */
+static bool call_string_function(
+    const char *library, const char *function, const struct match_trial *trial)
 {
     int n = 3;
 
@@ -354,11 +362,11 @@ static bool call(const char *library, const char *function, const struct reload_
     if (lua_pcall(L, n, LUA_MULTRET, 0) != LUA_OK) {
         return false;
     }
-    return strcmp(function, "gmatch") != 0 || iterate();
+    return strcmp(function, "gmatch") != 0 || drain_iterator();
 }
 
-/* In Lua's notation, as long as the next call. */
-static const char *quoted(const char *text, size_t len)
+/* Returns `text` with zero bytes escaped, in one of four rotating static buffers. */
+static const char *escape_zero_bytes(const char *text, size_t len)
 {
     static char buffer[4][4 * PATTERN_MAX * PIECE_MAX];
     static int next;
@@ -372,7 +380,7 @@ static const char *quoted(const char *text, size_t len)
     return out;
 }
 
-static bool same(int a, int b, int n)
+static bool are_values_equal(int a, int b, int n)
 {
     for (int i = 0; i < n; i++) {
         if (lua_type(L, a + i) != lua_type(L, b + i) || !lua_rawequal(L, a + i, b + i)) {
@@ -382,22 +390,24 @@ static bool same(int a, int b, int n)
     return true;
 }
 
-/* Both libraries do the same: fail, or give the same values. True: they gave some. */
-static bool agree(const char *function, const struct reload_trial *trial)
+/* Asserts that both libraries fail, or return the same values. Returns true if they returned a
+ * non-nil result. */
+static bool compare_with_stock_lua(const char *function, const struct match_trial *trial)
 {
     bool stock, ours, found;
     int n;
 
     lua_settop(L, 0);
-    stock = call("stock", function, trial);
+    stock = call_string_function("stock", function, trial);
     n = lua_gettop(L);
-    ours = call("string", function, trial);
+    ours = call_string_function("string", function, trial);
     ck_assert_msg(
-        stock == ours && (!stock || (lua_gettop(L) == 2 * n && same(1, n + 1, n))),
+        stock == ours && (!stock || (lua_gettop(L) == 2 * n && are_values_equal(1, n + 1, n))),
         "%s('%s', '%s'), from %lld, by a %s '%s', %lld times: %s, stock Lua: %s", function,
-        quoted(trial->subject, trial->subject_len), quoted(trial->pattern, trial->pattern_len),
-        (long long)trial->init, lua_typename(L, trial->replace_by),
-        quoted(trial->replacement, trial->replacement_len), (long long)trial->max,
+        escape_zero_bytes(trial->subject, trial->subject_len),
+        escape_zero_bytes(trial->pattern, trial->pattern_len), (long long)trial->init,
+        lua_typename(L, trial->replace_by),
+        escape_zero_bytes(trial->replacement, trial->replacement_len), (long long)trial->max,
         ours ? "other values" : lua_tostring(L, -1), stock ? "no error" : lua_tostring(L, n));
     found = stock && n > 0 && !lua_isnil(L, 1);
     return found;
@@ -421,14 +431,14 @@ TEST(random_patterns_do_what_stock_lua_does)
                "return table.concat({ x, ... }, ',') end"),
         LUA_OK);
     for (int i = 0; i < PAIRS; i++) {
-        struct reload_trial trial = draw();
+        struct match_trial trial = generate_trial();
 
         policy.limits.left = INT64_MAX;
         for (int f = 0; f < COUNT(functions); f++) {
-            found[f] += agree(functions[f], &trial);
+            found[f] += compare_with_stock_lua(functions[f], &trial);
         }
     }
-    for (int f = 0; f < COUNT(functions); f++) { /* else they agree on nothing but failures */
+    for (int f = 0; f < COUNT(functions); f++) { /* the trials must also include matches */
         ck_assert_msg(found[f] > PAIRS / 10, "%s found only %d times", functions[f], found[f]);
     }
 }
@@ -447,7 +457,7 @@ static const char *const endless[] = {
     "s:gsub('', function() return (s:gsub('a', '%0%0')) end)",
 };
 
-TEST_EACH(what_would_never_end_uses_up_the_budget, COUNT(endless))
+TEST_EACH(endless_match_uses_up_the_budget, COUNT(endless))
 {
     char text[256];
 
@@ -458,8 +468,8 @@ TEST_EACH(what_would_never_end_uses_up_the_budget, COUNT(endless))
     ck_assert(policy.limits.broken);
 }
 
-/* Each byte that is looked at counts. */
-TEST(steps_count)
+/* Each byte that the matcher examines is charged to the budget. */
+TEST(matching_steps_are_charged_to_the_budget)
 {
     policy.limits.left = 10000000;
     ck_assert_int_eq(luaL_dostring(L, "assert(not ('a'):rep(1000):find('a*b'))"), LUA_OK);
@@ -470,7 +480,7 @@ TEST(steps_count)
     ck_assert_int_gt(policy.limits.left, 1000000 - 1100);
 }
 
-/* However long the subject, and however many choices were made. */
+/* Memory use depends neither on the length of the subject nor on the amount of backtracking. */
 TEST(a_match_needs_memory_for_its_pattern_only)
 {
     int before, after;
@@ -485,5 +495,5 @@ TEST(a_match_needs_memory_for_its_pattern_only)
     before = lua_gc(L, LUA_GCCOUNT);
     ck_assert_msg(lua_pcall(L, 0, 0, 0) == LUA_OK, "%s", lua_tostring(L, -1));
     after = lua_gc(L, LUA_GCCOUNT);
-    ck_assert_int_lt(after - before, 2000); /* KiB; the captures are 800 */
+    ck_assert_int_lt(after - before, 2000); /* KiB; the captures use 800 */
 }

@@ -1,6 +1,6 @@
-/* A verdict is asked again when something that it read has changed, when policy code ran that
- * may have changed its variables, or when it asked for what never stays; and not else. How
- * often the policy was entered tells. */
+/* Tests the cache of policy verdicts. A verdict is re-evaluated only if a value that it read has
+ * changed, if policy code has run that may have changed its variables, or if it used a volatile
+ * value such as the time. The tests count the entries into Lua. */
 #include "fixtures/simulated/policy_fake.h"
 #include "unit.h"
 
@@ -9,42 +9,43 @@
 
 static struct policy_verdict verdict;
 
-static int64_t entries(void)
+static int64_t count_lua_entries(void)
 {
     return policy_usage(fake_policy).entries;
 }
 
-/* How often the policy was entered to say whether `node` is healthy; `verdict` has the word. */
-static int healthy(int node)
+/* Evaluates the health of `node` into `verdict`. Returns the number of entries into Lua. */
+static int evaluate_health(int node)
 {
-    int64_t before = entries();
+    int64_t before = count_lua_entries();
 
     ck_assert_msg(
-        policy_health(fake_policy, node, &verdict, &fake_error) == BATON_OK, "%s", fake_error.text);
-    return (int)(entries() - before);
-}
-
-static int guard(int node)
-{
-    int64_t before = entries();
-
-    ck_assert_msg(
-        policy_guard(fake_policy, 0, node, &verdict, &fake_error) == BATON_OK, "%s",
+        policy_evaluate_health(fake_policy, node, &verdict, &fake_error) == BATON_OK, "%s",
         fake_error.text);
-    return (int)(entries() - before);
+    return (int)(count_lua_entries() - before);
 }
 
-static int when(int node)
+static int evaluate_guard(int node)
 {
-    int64_t before = entries();
+    int64_t before = count_lua_entries();
 
     ck_assert_msg(
-        policy_remediation_when(fake_policy, 0, node, &verdict, &fake_error) == BATON_OK, "%s",
+        policy_evaluate_guard(fake_policy, 0, node, &verdict, &fake_error) == BATON_OK, "%s",
         fake_error.text);
-    return (int)(entries() - before);
+    return (int)(count_lua_entries() - before);
 }
 
-/* A policy with one guard from Standby to FailingOver. */
+static int evaluate_remediation(int node)
+{
+    int64_t before = count_lua_entries();
+
+    ck_assert_msg(
+        policy_evaluate_repair_condition(fake_policy, 0, node, &verdict, &fake_error) == BATON_OK,
+        "%s", fake_error.text);
+    return (int)(count_lua_entries() - before);
+}
+
+/* Loads a policy with one guard from Standby to FailingOver. */
 static void load_guard(const char *function)
 {
     char keys[1024];
@@ -54,86 +55,88 @@ static void load_guard(const char *function)
         "probes = { smtp = probe.smtp { } },\n"
         "transitions = { { from = 'Standby', to = 'FailingOver', when = %s } }",
         function);
-    fake_load(fake_with(keys));
+    fake_load(fake_make_policy(keys));
 }
 
 FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
 
-TEST(what_reads_the_same_is_not_asked_again)
+TEST(verdict_is_cached_while_its_inputs_are_unchanged)
 {
-    fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "health = function(node) return node.smtp.ok, 'as smtp says' end"));
-    fake_probe(0, 0, GROUP_OK, 2, "fine");
-    ck_assert_int_eq(healthy(0), 1);
-    ck_assert_int_eq(healthy(0), 0);
+    fake_load(fake_make_policy("probes = { smtp = probe.smtp { } },\n"
+                               "health = function(node) return node.smtp.ok, 'as smtp says' end"));
+    fake_set_probe(0, 0, GROUP_OK, 2, "fine");
+    ck_assert_int_eq(evaluate_health(0), 1);
+    ck_assert_int_eq(evaluate_health(0), 0);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
     ck_assert_str_eq(verdict.why, "as smtp says");
-    fake_probe(0, 0, GROUP_OK, 3, "as fine as before");
-    ck_assert_int_eq(healthy(0), 0); /* it read neither run nor detail */
-    fake_probe(0, 0, GROUP_FAIL, 3, "refused");
-    ck_assert_int_eq(healthy(0), 1);
+    fake_set_probe(0, 0, GROUP_OK, 3, "as fine as before");
+    ck_assert_int_eq(evaluate_health(0), 0); /* health read neither `run` nor `detail` */
+    fake_set_probe(0, 0, GROUP_FAIL, 3, "refused");
+    ck_assert_int_eq(evaluate_health(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
-TEST(each_node_is_judged_by_itself)
+TEST(verdicts_are_cached_per_node)
 {
-    fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "health = function(node) return node.smtp.ok, node.name end"));
-    fake_probe(0, 0, GROUP_OK, 2, "");
-    fake_probe(1, 0, GROUP_FAIL, 3, "");
-    ck_assert_int_eq(healthy(0), 1);
-    ck_assert_int_eq(healthy(1), 1);
-    ck_assert_int_eq(healthy(0), 0);
+    fake_load(fake_make_policy("probes = { smtp = probe.smtp { } },\n"
+                               "health = function(node) return node.smtp.ok, node.name end"));
+    fake_set_probe(0, 0, GROUP_OK, 2, "");
+    fake_set_probe(1, 0, GROUP_FAIL, 3, "");
+    ck_assert_int_eq(evaluate_health(0), 1);
+    ck_assert_int_eq(evaluate_health(1), 1);
+    ck_assert_int_eq(evaluate_health(0), 0);
     ck_assert_str_eq(verdict.why, "server01");
-    ck_assert_int_eq(healthy(1), 0);
+    ck_assert_int_eq(evaluate_health(1), 0);
     ck_assert_str_eq(verdict.why, "server02");
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
 TEST(the_probes_that_have_failed_are_named)
 {
-    fake_load(fake_with("probes = { smtp = probe.smtp { }, imap = probe.imap { } },\n"
-                        "health = function(node)\n"
-                        "    return true, 'failed: ' .. table.concat(node.failed_probes, ' ')\n"
-                        "end"));
-    fake_probe(0, 0, GROUP_OK, 2, "");
-    ck_assert_int_eq(healthy(0), 1);
+    fake_load(
+        fake_make_policy("probes = { smtp = probe.smtp { }, imap = probe.imap { } },\n"
+                         "health = function(node)\n"
+                         "    return true, 'failed: ' .. table.concat(node.failed_probes, ' ')\n"
+                         "end"));
+    fake_set_probe(0, 0, GROUP_OK, 2, "");
+    ck_assert_int_eq(evaluate_health(0), 1);
     ck_assert_str_eq(verdict.why, "failed: ");
-    fake_probe(0, 1, GROUP_FAIL, 3, "");
-    ck_assert_int_eq(healthy(0), 1);
+    fake_set_probe(0, 1, GROUP_FAIL, 3, "");
+    ck_assert_int_eq(evaluate_health(0), 1);
     ck_assert_str_eq(verdict.why, "failed: smtp");
-    fake_probe(0, 0, GROUP_FAIL, 3, "");
-    ck_assert_int_eq(healthy(0), 1);
+    fake_set_probe(0, 0, GROUP_FAIL, 3, "");
+    ck_assert_int_eq(evaluate_health(0), 1);
     ck_assert_str_eq(verdict.why, "failed: imap smtp");
-    fake_probe(0, 0, GROUP_FAIL, 4, "");
-    ck_assert_int_eq(healthy(0), 0);
+    fake_set_probe(0, 0, GROUP_FAIL, 4, "");
+    ck_assert_int_eq(evaluate_health(0), 0);
     fake_group->node[0].health[1].resting = true;
-    ck_assert_int_eq(healthy(0), 1);
+    ck_assert_int_eq(evaluate_health(0), 1);
     ck_assert_str_eq(verdict.why, "failed: imap");
 }
 
-TEST(nobody_writes_down_what_has_failed)
+TEST(failed_probes_is_read_only)
 {
     load_guard("function(node) table.insert(node.failed_probes, 'x') return true end");
-    ck_assert_int_eq(policy_guard(fake_policy, 0, 0, &verdict, &fake_error), BATON_INVALID);
+    ck_assert_int_eq(
+        policy_evaluate_guard(fake_policy, 0, 0, &verdict, &fake_error), BATON_INVALID);
     ck_assert_ptr_nonnull(strstr(fake_error.text, "read-only"));
 }
 
-/* The reason "smtp failed 3/3: refused" is the host's, of things that fit did not read. */
-TEST(a_reason_made_of_the_probes_follows_them)
+/* The host builds the reason "smtp failed 3/3: refused" from fields that `health` did not read. */
+TEST(generated_reason_follows_the_probe_details)
 {
-    fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "health = function(node) return node.smtp.ok end"));
-    fake_probe(0, 0, GROUP_FAIL, 3, "refused");
-    ck_assert_int_eq(healthy(0), 1);
+    fake_load(fake_make_policy("probes = { smtp = probe.smtp { } },\n"
+                               "health = function(node) return node.smtp.ok end"));
+    fake_set_probe(0, 0, GROUP_FAIL, 3, "refused");
+    ck_assert_int_eq(evaluate_health(0), 1);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: refused");
-    ck_assert_int_eq(healthy(0), 0);
-    fake_probe(0, 0, GROUP_FAIL, 3, "no answer");
-    ck_assert_int_eq(healthy(0), 1);
+    ck_assert_int_eq(evaluate_health(0), 0);
+    fake_set_probe(0, 0, GROUP_FAIL, 3, "no answer");
+    ck_assert_int_eq(evaluate_health(0), 1);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: no answer");
 }
 
-/* Every field that a policy can read: a change of what is behind it asks anew. */
+/* The fields that a policy can read. A change of any of them must invalidate the cache. */
 static const char *const fields[] = {
     "node.smtp.ok",      "node.smtp.failed",  "node.smtp.unknown", "node.smtp.status",
     "node.smtp.latency", "node.smtp.value",   "node.smtp.detail",  "node.smtp.run",
@@ -151,8 +154,8 @@ TEST_EACH(a_change_of_any_field_is_noticed, COUNT(fields))
 
     snprintf(function, sizeof function, "function(node, group) return %s == nil end", field);
     load_guard(function);
-    guard(1);
-    ck_assert_msg(guard(1) == 0, "%s: asked again for nothing", field);
+    evaluate_guard(1);
+    ck_assert_msg(evaluate_guard(1) == 0, "%s: re-evaluated without a change", field);
     node = &fake_group->node[1];
     health = &node->health[0];
     health->status = health->last = GROUP_OK;
@@ -170,70 +173,70 @@ TEST_EACH(a_change_of_any_field_is_noticed, COUNT(fields))
     fake_group->epoch = 3;
     fake_group->paused = true;
     fake_group->n_moves = 1;
-    ck_assert_msg(guard(1) == 1, "%s: its change was not noticed", field);
+    ck_assert_msg(evaluate_guard(1) == 1, "%s: its change was not noticed", field);
 }
 
 static const char *const ages[] = {
     "node.health_for", "node.state_for", "node.smtp.since_for", "node.smtp.seen_for"};
 
-TEST_EACH(an_age_is_kept_as_long_as_the_clock_stands, COUNT(ages))
+TEST_EACH(age_is_cached_until_the_clock_advances, COUNT(ages))
 {
     char function[128];
 
     snprintf(function, sizeof function, "function(node) return %s > 5 end", ages[_i]);
     load_guard(function);
     fake_group->node[0].health[0].seen_ms = 1;
-    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
-    ck_assert_int_eq(guard(0), 0);
+    ck_assert_int_eq(evaluate_guard(0), 0);
     fake_group->now_ms += 10000;
-    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
 }
 
-TEST(when_to_ask_again_is_counted_from_now)
+TEST(reevaluation_time_is_relative_to_now)
 {
     load_guard("function() return false, 'later', 5 end");
-    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(verdict.again_ms, fake_group->now_ms + 5000);
     fake_group->now_ms += 1000;
-    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(verdict.again_ms, fake_group->now_ms + 5000);
 }
 
-TEST(a_guard_that_says_when_it_may_change_is_asked_only_then_and_once_a_second)
+TEST(guard_with_a_deadline_is_reevaluated_then_and_once_a_second)
 {
     load_guard("function(node) return node.health_for >= 1.5, 'soon', 1.5 - node.health_for end");
     fake_group->node[0].health_since_ms = fake_group->now_ms;
-    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(evaluate_guard(0), 1);
     fake_group->now_ms += 999;
-    ck_assert_int_eq(guard(0), 0);
+    ck_assert_int_eq(evaluate_guard(0), 0);
     fake_group->now_ms += 1;
-    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(evaluate_guard(0), 1);
     fake_group->now_ms += 499;
-    ck_assert_int_eq(guard(0), 0);
+    ck_assert_int_eq(evaluate_guard(0), 0);
     fake_group->now_ms += 1;
-    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
-    fake_group->node[0].health_since_ms = fake_group->now_ms; /* the age begins anew */
-    ck_assert_int_eq(guard(0), 1);
+    fake_group->node[0].health_since_ms = fake_group->now_ms; /* resets the age */
+    ck_assert_int_eq(evaluate_guard(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
 static const char *const never[] = {"now()", "wall()", "random()", "log('x')"};
 
-TEST_EACH(who_asks_for_time_or_chance_or_logs_is_asked_each_time, COUNT(never))
+TEST_EACH(verdict_that_uses_time_random_or_log_is_not_cached, COUNT(never))
 {
     char function[128];
 
     snprintf(function, sizeof function, "function() return %s == 0, 'so' end", never[_i]);
     load_guard(function);
-    ck_assert_int_eq(guard(0), 1);
-    ck_assert_int_eq(guard(0), 1);
+    ck_assert_int_eq(evaluate_guard(0), 1);
+    ck_assert_int_eq(evaluate_guard(0), 1);
 }
 
-/* A probe of the policy's own leaves something behind for fit. */
-#define LEAVES(pure)                                                                               \
+/* A policy whose custom probe changes a variable that `health` reads. */
+#define SIDE_EFFECT_POLICY(pure)                                                                   \
     "local tired = false\n"                                                                        \
     "return policy {\n"                                                                            \
     "  defaults = false, resources = { " FAKE_RESOURCE " },\n"                                     \
@@ -241,79 +244,80 @@ TEST_EACH(who_asks_for_time_or_chance_or_logs_is_asked_each_time, COUNT(never))
     "    sleep(1) tired = true return true end } },\n"                                             \
     "  health = function() return not tired, 'mood' end }\n"
 
-TEST(what_a_task_leaves_behind_is_seen)
+TEST(side_effect_of_a_task_invalidates_the_cache)
 {
-    fake_load(LEAVES(""));
-    healthy(0);
+    fake_load(SIDE_EFFECT_POLICY(""));
+    evaluate_health(0);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
-    fake_task(POLICY_PROBE, 0, 1, 5000);
-    healthy(0);
+    fake_run_task(POLICY_PROBE, 0, 1, 5000);
+    evaluate_health(0);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
-TEST(a_task_under_way_counts_too)
+TEST(running_task_invalidates_the_cache)
 {
     struct fake_end end = {0};
     struct policy_task *task;
 
-    fake_load(LEAVES(""));
-    healthy(0);
-    task = policy_run(
-        fake_policy, POLICY_PROBE, 0, 1, fake.now_ms + 5000, fake_done, &end, &fake_error);
+    fake_load(SIDE_EFFECT_POLICY(""));
+    evaluate_health(0);
+    task = policy_start_task(
+        fake_policy, POLICY_PROBE, 0, 1, fake.now_ms + 5000, fake_on_task_done, &end, &fake_error);
     ck_assert_ptr_nonnull(task);
-    ck_assert_int_eq(healthy(0), 1);
-    ck_assert_int_eq(healthy(0), 0);
-    fake_idle();
-    ck_assert_int_eq(healthy(0), 1);
+    ck_assert_int_eq(evaluate_health(0), 1);
+    ck_assert_int_eq(evaluate_health(0), 0);
+    fake_run_until_idle();
+    ck_assert_int_eq(evaluate_health(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
-/* It said that it leaves nothing, so nobody looks. */
-TEST(what_is_pure_makes_nobody_ask_again)
+/* The probe is declared pure, so running it does not invalidate the cache. */
+TEST(pure_task_keeps_the_cache_valid)
 {
-    fake_load(LEAVES("pure = true, "));
-    healthy(0);
-    fake_task(POLICY_PROBE, 0, 1, 5000);
-    ck_assert_int_eq(healthy(0), 0);
+    fake_load(SIDE_EFFECT_POLICY("pure = true, "));
+    evaluate_health(0);
+    fake_run_task(POLICY_PROBE, 0, 1, 5000);
+    ck_assert_int_eq(evaluate_health(0), 0);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
 }
 
 TEST(pure_is_true_or_false)
 {
     const char *text =
-        fake_with("probes = { a = probe.custom { run = function() end, pure = 'yes' } }");
-    ck_assert_int_eq(fake_try(text, strlen(text), 0, 0), BATON_INVALID);
+        fake_make_policy("probes = { a = probe.custom { run = function() end, pure = 'yes' } }");
+    ck_assert_int_eq(fake_try_load(text, strlen(text), 0, 0), BATON_INVALID);
     ck_assert_msg(
-        strstr(fake_error.text, "pure wants true or false, not a string") != NULL, "%s",
+        strstr(fake_error.text, "pure must be true or false, not a string") != NULL, "%s",
         fake_error.text);
 }
 
-TEST(a_remediation_is_remembered_like_the_others)
+TEST(remediation_verdict_is_cached)
 {
-    fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "remediation = { { run = nothing, when = function(node)\n"
-                        "  return node.smtp.failed end } }"));
-    fake_probe(0, 0, GROUP_FAIL, 3, "refused");
-    ck_assert_int_eq(when(0), 1);
-    ck_assert_int_eq(when(0), 0);
+    fake_load(fake_make_policy("probes = { smtp = probe.smtp { } },\n"
+                               "remediation = { { run = nothing, when = function(node)\n"
+                               "  return node.smtp.failed end } }"));
+    fake_set_probe(0, 0, GROUP_FAIL, 3, "refused");
+    ck_assert_int_eq(evaluate_remediation(0), 1);
+    ck_assert_int_eq(evaluate_remediation(0), 0);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
-    fake_probe(0, 0, GROUP_OK, 3, "");
-    ck_assert_int_eq(when(0), 1);
+    fake_set_probe(0, 0, GROUP_OK, 3, "");
+    ck_assert_int_eq(evaluate_remediation(0), 1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
 }
 
-TEST(a_verdict_that_broke_is_asked_again)
+TEST(verdict_that_raised_an_error_is_not_cached)
 {
     load_guard("function(node) return node.smtp.nosuch end");
     for (int i = 0; i < 2; i++) {
-        int64_t before = entries();
+        int64_t before = count_lua_entries();
 
-        ck_assert_int_eq(policy_guard(fake_policy, 0, 0, &verdict, &fake_error), BATON_INVALID);
-        ck_assert_int_eq(entries() - before, 1);
+        ck_assert_int_eq(
+            policy_evaluate_guard(fake_policy, 0, 0, &verdict, &fake_error), BATON_INVALID);
+        ck_assert_int_eq(count_lua_entries() - before, 1);
     }
 }
 
-TEST(who_reads_more_than_can_be_noted_is_asked_each_time)
+TEST(verdict_with_too_many_inputs_is_not_cached)
 {
     char keys[4096] = "probes = { ";
     size_t len = strlen(keys);
@@ -326,10 +330,10 @@ TEST(who_reads_more_than_can_be_noted_is_asked_each_time)
         keys + len, sizeof keys - len,
         "}, health = function(node) for i = 0, 19 do local p = node['p' .. i]\n"
         "if p.ok and p.last and p.run and p.detail and p.value then end end return true end");
-    fake_load(fake_with(keys));
+    fake_load(fake_make_policy(keys));
     for (int i = 0; i < 20; i++) {
-        fake_probe(0, i, GROUP_OK, 3, "");
+        fake_set_probe(0, i, GROUP_OK, 3, "");
     }
-    ck_assert_int_eq(healthy(0), 1);
-    ck_assert_int_eq(healthy(0), 1);
+    ck_assert_int_eq(evaluate_health(0), 1);
+    ck_assert_int_eq(evaluate_health(0), 1);
 }

@@ -1,3 +1,4 @@
+/* Tests the execution of a policy: verdicts (health, guards, remediation) and tasks. */
 #include "fixtures/simulated/policy_fake.h"
 #include "unit.h"
 
@@ -13,27 +14,28 @@ static const char two_probes[] =
 enum {
     SHARE,
     SMTP
-}; /* in the order of their names */
+}; /* probe indexes, sorted by name */
 
-static struct policy_verdict fit_of(int node)
+static struct policy_verdict evaluate_health(int node)
 {
     struct policy_verdict verdict;
 
     ck_assert_msg(
-        policy_health(fake_policy, node, &verdict, &fake_error) == BATON_OK, "%s", fake_error.text);
+        policy_evaluate_health(fake_policy, node, &verdict, &fake_error) == BATON_OK, "%s",
+        fake_error.text);
     return verdict;
 }
 
 FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
 
-TEST(fit_names_the_probe_that_failed)
+TEST(health_reason_names_the_failed_probe)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with(two_probes));
-    fake_probe(0, SMTP, GROUP_FAIL, 7, "connection refused");
-    fake_probe(0, SHARE, GROUP_OK, 1, "");
-    verdict = fit_of(0);
+    fake_load(fake_make_policy(two_probes));
+    fake_set_probe(0, SMTP, GROUP_FAIL, 7, "connection refused");
+    fake_set_probe(0, SHARE, GROUP_OK, 1, "");
+    verdict = evaluate_health(0);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: connection refused");
     ck_assert(verdict.again_ms == GROUP_NEVER_MS);
@@ -43,87 +45,90 @@ TEST(unknown_is_not_failed)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with(two_probes));
-    fake_probe(0, SMTP, GROUP_UNKNOWN, 3, "no route");
-    fake_probe(0, SHARE, GROUP_OK, 1, "");
-    verdict = fit_of(0);
+    fake_load(fake_make_policy(two_probes));
+    fake_set_probe(0, SMTP, GROUP_UNKNOWN, 3, "no route");
+    fake_set_probe(0, SHARE, GROUP_OK, 1, "");
+    verdict = evaluate_health(0);
     ck_assert_int_eq(verdict.answer, GROUP_UNSURE);
     ck_assert_str_eq(verdict.why, "smtp unknown 3/3: no route");
-    fake_probe(0, SMTP, GROUP_OK, 3, "");
-    verdict = fit_of(0);
+    fake_set_probe(0, SMTP, GROUP_OK, 3, "");
+    verdict = evaluate_health(0);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
     ck_assert(verdict.why[0] != '\0');
 }
 
-TEST(unknown_asked_by_name_counts)
+TEST(explicit_test_for_unknown_makes_the_verdict_definite)
 {
-    fake_load(
-        fake_with("probes = { smtp = probe.smtp { } },\n"
-                  "health = function(node) return not node.smtp.unknown and node.smtp.ok end"));
-    fake_probe(0, 0, GROUP_UNKNOWN, 3, "no route");
-    ck_assert_int_eq(fit_of(0).answer, GROUP_NO);
+    fake_load(fake_make_policy(
+        "probes = { smtp = probe.smtp { } },\n"
+        "health = function(node) return not node.smtp.unknown and node.smtp.ok end"));
+    fake_set_probe(0, 0, GROUP_UNKNOWN, 3, "no route");
+    ck_assert_int_eq(evaluate_health(0).answer, GROUP_NO);
 }
 
-TEST(a_resting_probe_is_nothing_against_a_node)
+TEST(inactive_probe_does_not_make_a_node_unhealthy)
 {
-    fake_load(fake_with(two_probes));
-    fake_probe(0, SHARE, GROUP_OK, 1, "");
+    fake_load(fake_make_policy(two_probes));
+    fake_set_probe(0, SHARE, GROUP_OK, 1, "");
     fake_group->node[0].health[SMTP].resting = true;
     fake_group->node[0].health[SMTP].status = GROUP_FAIL;
-    ck_assert_int_eq(fit_of(0).answer, GROUP_YES);
+    ck_assert_int_eq(evaluate_health(0).answer, GROUP_YES);
 }
 
-TEST(without_fit_every_probe_counts)
+TEST(without_a_health_function_every_probe_counts)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with("probes = { a = probe.tcp { port = 2 }, b = probe.tcp { port = 3 } }"));
-    fake_probe(1, 0, GROUP_OK, 1, "");
-    ck_assert_int_eq(fit_of(1).answer, GROUP_UNSURE);
-    fake_probe(1, 1, GROUP_FAIL, 3, "refused");
-    verdict = fit_of(1);
+    fake_load(
+        fake_make_policy("probes = { a = probe.tcp { port = 2 }, b = probe.tcp { port = 3 } }"));
+    fake_set_probe(1, 0, GROUP_OK, 1, "");
+    ck_assert_int_eq(evaluate_health(1).answer, GROUP_UNSURE);
+    fake_set_probe(1, 1, GROUP_FAIL, 3, "refused");
+    verdict = evaluate_health(1);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
     ck_assert_str_eq(verdict.why, "b failed 3/3: refused");
-    fake_probe(1, 1, GROUP_OK, 3, "");
-    ck_assert_int_eq(fit_of(1).answer, GROUP_YES);
+    fake_set_probe(1, 1, GROUP_OK, 3, "");
+    ck_assert_int_eq(evaluate_health(1).answer, GROUP_YES);
 }
 
-TEST(fit_gives_its_own_reason)
+TEST(health_may_return_its_own_reason)
 {
-    fake_load(fake_with("health = function(node) return false, node.name .. ' is tired' end"));
-    ck_assert_str_eq(fit_of(1).why, "server02 is tired");
+    fake_load(
+        fake_make_policy("health = function(node) return false, node.name .. ' is tired' end"));
+    ck_assert_str_eq(evaluate_health(1).why, "server02 is tired");
 }
 
-TEST(a_guard_says_when_to_ask_again)
+TEST(guard_returns_its_reevaluation_time)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with("transitions = { { from = 'Standby', to = 'FailingOver',\n"
-                        "when = active_unhealthy_for(6) } }"));
+    fake_load(fake_make_policy("transitions = { { from = 'Standby', to = 'FailingOver',\n"
+                               "when = active_unhealthy_for(6) } }"));
     fake_group->owner = 0;
     fake_group->now_ms = 10000;
     fake_group->node[0].healthy = GROUP_NO;
     fake_group->node[0].health_since_ms = 6000;
     snprintf(fake_group->node[0].health_why, GROUP_TEXT_MAX, "smtp failed");
-    ck_assert_int_eq(policy_guard(fake_policy, 0, 1, &verdict, &fake_error), BATON_OK);
+    ck_assert_int_eq(policy_evaluate_guard(fake_policy, 0, 1, &verdict, &fake_error), BATON_OK);
     ck_assert_int_eq(verdict.answer, GROUP_NO);
     ck_assert_int_eq(verdict.again_ms, 12000);
     ck_assert_msg(
         strstr(verdict.why, "server01 unhealthy for 4 s of 6 s") != NULL, "%s", verdict.why);
     fake_group->now_ms = 12000;
-    ck_assert_int_eq(policy_guard(fake_policy, 0, 1, &verdict, &fake_error), BATON_OK);
+    ck_assert_int_eq(policy_evaluate_guard(fake_policy, 0, 1, &verdict, &fake_error), BATON_OK);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
 }
 
-TEST(a_remediation_is_called_for_with_its_reason)
+TEST(remediation_is_proposed_with_its_reason)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with("probes = { smtp = probe.smtp { } },\n"
-                        "remediation = { { when = function(n) return n.smtp.failed end,\n"
-                        "run = function() end } }"));
-    fake_probe(0, 0, GROUP_FAIL, 3, "refused");
-    ck_assert_int_eq(policy_remediation_when(fake_policy, 0, 0, &verdict, &fake_error), BATON_OK);
+    fake_load(fake_make_policy("probes = { smtp = probe.smtp { } },\n"
+                               "remediation = { { when = function(n) return n.smtp.failed end,\n"
+                               "run = function() end } }"));
+    fake_set_probe(0, 0, GROUP_FAIL, 3, "refused");
+    ck_assert_int_eq(
+        policy_evaluate_repair_condition(fake_policy, 0, 0, &verdict, &fake_error), BATON_OK);
     ck_assert_int_eq(verdict.answer, GROUP_YES);
     ck_assert_str_eq(verdict.why, "smtp failed 3/3: refused");
 }
@@ -132,9 +137,10 @@ TEST(a_broken_verdict_is_an_error_each_time)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with("health = function(node)\n return node.smtp.ok end"));
+    fake_load(fake_make_policy("health = function(node)\n return node.smtp.ok end"));
     for (int i = 0; i < 3; i++) {
-        ck_assert_int_eq(policy_health(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
+        ck_assert_int_eq(
+            policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
         ck_assert_msg(
             strncmp(fake_error.text, "test.lua:5: a node has no 'smtp'", 32) == 0, "%s",
             fake_error.text);
@@ -145,16 +151,17 @@ TEST(a_verdict_may_not_wait)
 {
     struct policy_verdict verdict;
 
-    fake_load(fake_with("health = function(node)\n sleep(1) return true end"));
-    ck_assert_int_eq(policy_health(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
+    fake_load(fake_make_policy("health = function(node)\n sleep(1) return true end"));
+    ck_assert_int_eq(policy_evaluate_health(fake_policy, 0, &verdict, &fake_error), BATON_INVALID);
     ck_assert_msg(
-        strncmp(fake_error.text, "test.lua:5: sleep waits", 23) == 0, "%s", fake_error.text);
+        strncmp(fake_error.text, "test.lua:5: sleep is a blocking call", 36) == 0, "%s",
+        fake_error.text);
     ck_assert_int_eq(fake.started, 0);
 }
 
 /* ---- Tasks ----------------------------------------------------------------------------------- */
 
-/* An action of one function. */
+/* Runs `body` as the function of a fence action, and returns the result. */
 static struct fake_end run_action(const char *body)
 {
     char keys[2048];
@@ -162,8 +169,8 @@ static struct fake_end run_action(const char *body)
     snprintf(
         keys, sizeof keys, "fence = { action { name = 'go', run = function(node)\n%s\nend } }",
         body);
-    fake_load(fake_with(keys));
-    return fake_task(POLICY_FENCE, 0, 0, 10000);
+    fake_load(fake_make_policy(keys));
+    return fake_run_task(POLICY_FENCE, 0, 0, 10000);
 }
 
 TEST(a_task_waits_for_the_world)
@@ -179,7 +186,7 @@ TEST(a_task_waits_for_the_world)
     ck_assert_str_eq(fake.last_words, "say 5");
 }
 
-/* What an action returns or raises, and how it ends. */
+/* Bodies of actions, and the expected result of each. */
 static const struct {
     const char *body;
     enum group_outcome outcome;
@@ -189,24 +196,25 @@ static const struct {
     {"", GROUP_OK, false, "done"},
     {"return true", GROUP_OK, false, "done"},
     {"return false, 'no'", GROUP_FAIL, false, "no"},
-    {"return false", GROUP_FAIL, false, "it failed without saying why"},
+    {"return false", GROUP_FAIL, false, "the action failed without giving a reason"},
     {"return nil, 'no'", GROUP_UNKNOWN, false, "no"},
     {"return exec { command = { 'fail' } }", GROUP_FAIL, false, "exit code 1"},
     {"error('no', 0)", GROUP_FAIL, false, "no"},
     {"error 'no'", GROUP_FAIL, false, "test.lua:5: no"},
     {"assert(false, 'no')", GROUP_FAIL, false, "test.lua:5: no"},
     {"return node.x.y", GROUP_FAIL, true, "test.lua:5: a node has no 'x'"},
-    {"local x; x.y = 1", GROUP_FAIL, true, "test.lua:5: attempt to index a nil"},
-    {"return 5", GROUP_FAIL, true, "an answer is true, false, nil or a result"},
-    {"sleep 'x'", GROUP_FAIL, true, "test.lua:5: timeout wants seconds"},
-    {"exec { }", GROUP_FAIL, true, "test.lua:5: exec wants command"},
+    {"local x; x.y = 1", GROUP_FAIL, true, "test.lua:5: x is nil"},
+    {"return 5", GROUP_FAIL, true, "must return true, false, nil or the result of a request"},
+    {"sleep 'x'", GROUP_FAIL, true, "test.lua:5: timeout must be a number of seconds"},
+    {"exec { }", GROUP_FAIL, true, "test.lua:5: exec must be given command"},
     {"exec { command = { 'ok' }, node = 'server09' }", GROUP_FAIL, true, "no node \"server09\""},
     {"exec { command = { 'a\\0b' } }", GROUP_FAIL, true, "zero byte"},
-    {"parallel(5)", GROUP_FAIL, true, "test.lua:5: parallel wants functions"},
-    {"deadline(0, sleep)", GROUP_FAIL, true, "test.lua:5: deadline wants seconds"},
+    {"parallel(5)", GROUP_FAIL, true, "test.lua:5: parallel() must be given functions"},
+    {"deadline(0, sleep)", GROUP_FAIL, true,
+     "test.lua:5: deadline() must be given a number of seconds"},
     {"parallel(function() error 'no' end, function() sleep(5) end)", GROUP_FAIL, false,
      "test.lua:5: no"},
-    {"parallel(function() local x; x() end)", GROUP_FAIL, true, "test.lua:5: attempt to call"},
+    {"parallel(function() local x; x() end)", GROUP_FAIL, true, "test.lua:5: x does not exist"},
     {"return not pcall(parallel, function() error 'no' end)", GROUP_OK, false, "done"},
     {"return not pcall(function() sleep(1) error 'no' end)", GROUP_OK, false, "done"},
     {"local a, b = parallel(function() sleep(2) return 1 end, function() return 2 end)\n"
@@ -231,21 +239,21 @@ static const struct {
      "no"},
     {"retry { attempts = 9, run = function() local x; x.y = 1 end }", GROUP_FAIL, true,
      "attempt to index"},
-    {"table.sort({ 2, 1 }, function() sleep(1) end)", GROUP_FAIL, true, "sleep waits"},
+    {"table.sort({ 2, 1 }, function() sleep(1) end)", GROUP_FAIL, true, "sleep is a blocking call"},
     {"log('hello')", GROUP_OK, false, "done"},
-    /* What a server says is no command of a terminal. */
+    /* Terminal control characters in a server's output are replaced. */
     {"return false, 'a\\27[2J\\194\\155b'", GROUP_FAIL, false, "a [2J b"},
     {"return tcp { host = 'h', port = 1 }", GROUP_FAIL, false, "connection refused"},
 };
 
-TEST_EACH(an_action_ends, COUNT(ends))
+TEST_EACH(action_result_follows_its_return_value_or_error, COUNT(ends))
 {
     struct fake_end end = run_action(ends[_i].body);
 
     ck_assert_msg(
         end.result.outcome == ends[_i].outcome, "%s: outcome %d: %s", ends[_i].body,
         end.result.outcome, end.detail);
-    if (ends[_i].broken) { /* with the traceback after it */
+    if (ends[_i].broken) { /* the detail is followed by a traceback */
         ck_assert_msg(
             strstr(end.detail, ends[_i].detail) != NULL, "%s: %s", ends[_i].body, end.detail);
         ck_assert_msg(strstr(end.detail, "\n  ") != NULL, "%s: %s", ends[_i].body, end.detail);
@@ -253,7 +261,7 @@ TEST_EACH(an_action_ends, COUNT(ends))
         ck_assert_str_eq(end.detail, ends[_i].detail);
     }
     ck_assert_msg(end.result.broken == ends[_i].broken, "%s: %s", ends[_i].body, end.detail);
-    ck_assert_int_eq(fake_running(), 0);
+    ck_assert_int_eq(fake_count_requests(), 0);
 }
 
 TEST(the_deadline_ends_a_task_and_its_requests)
@@ -269,9 +277,9 @@ TEST(the_deadline_ends_a_task_and_its_requests)
     ck_assert_int_eq(fake.cancelled, 3); /* the command, the deadline and the sleep */
 }
 
-/* A shadow world lets through what only looks, and a start ends with the daemon, which a stop must
- * not: they must know who asks. */
-TEST(what_an_action_asks_for_is_marked)
+/* Requests carry the flags `acts` and `starts`: shadow mode passes only read-only requests, and a
+ * start, unlike a stop, must end when the daemon ends. */
+TEST(requests_of_actions_carry_the_acts_and_starts_flags)
 {
     static const struct {
         enum policy_entry entry;
@@ -295,7 +303,7 @@ TEST(what_an_action_asks_for_is_marked)
     for (i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         fake.last.acts = !rows[i].acts;
         fake.last.starts = !rows[i].starts;
-        fake_task(rows[i].entry, 0, 0, 10000);
+        fake_run_task(rows[i].entry, 0, 0, 10000);
         ck_assert_int_eq(fake.last.kind, WORLD_EXEC);
         ck_assert_msg(
             fake.last.acts == rows[i].acts && fake.last.starts == rows[i].starts, "entry %d",
@@ -313,7 +321,7 @@ static const char *const shadows[] = {
      "function() exec { command = { 'move' } } end) return true"),
 };
 
-TEST_EACH(what_a_shadow_does_not_make_ends_the_task, COUNT(shadows))
+TEST_EACH(request_blocked_by_shadow_mode_ends_the_task, COUNT(shadows))
 {
     struct fake_end end = run_action(shadows[_i]);
 
@@ -322,50 +330,51 @@ TEST_EACH(what_a_shadow_does_not_make_ends_the_task, COUNT(shadows))
     ck_assert_int_eq(end.result.outcome, GROUP_UNKNOWN);
     ck_assert_str_eq(end.detail, "would run move");
     ck_assert_int_eq(end.at_ms, 1010);
-    ck_assert_int_eq(fake_running(), 0);
+    ck_assert_int_eq(fake_count_requests(), 0);
 }
 
-TEST(an_action_that_is_already_so_is_not_run)
+TEST(action_is_skipped_if_its_status_is_already_true)
 {
     struct fake_end end;
 
-    fake_load(fake_with("fence = { action { run = function() error 'ran' end,\n"
-                        "status = function(node) return node:exec { command = { 'ok' } } end } }"));
-    end = fake_task(POLICY_FENCE, 0, 0, 10000);
+    fake_load(fake_make_policy(
+        "fence = { action { run = function() error 'ran' end,\n"
+        "status = function(node) return node:exec { command = { 'ok' } } end } }"));
+    end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(end.detail, "already done");
 }
 
-TEST(an_action_waits_until_a_look_sees_it)
+TEST(action_waits_until_its_status_is_true)
 {
     struct fake_end end;
 
-    fake_load(fake_with("fence = { action { run = function() end,\n"
-                        "status = function() return now() >= 3, 'coming' end } }"));
-    end = fake_task(POLICY_FENCE, 0, 0, 10000);
+    fake_load(fake_make_policy("fence = { action { run = function() end,\n"
+                               "status = function() return now() >= 3, 'coming' end } }"));
+    end = fake_run_task(POLICY_FENCE, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_int_ge(end.at_ms, 3000);
     ck_assert_int_le(end.at_ms, 3200);
 }
 
-TEST(what_an_action_waited_for_is_said)
+TEST(timeout_of_an_action_reports_its_last_status)
 {
     struct fake_end end;
 
-    fake_load(fake_with("fence = { action { run = function() end,\n"
-                        "status = function() return false, 'port 25 is shut' end } }"));
-    end = fake_task(POLICY_FENCE, 0, 0, 2000);
+    fake_load(fake_make_policy("fence = { action { run = function() end,\n"
+                               "status = function() return false, 'port 25 is shut' end } }"));
+    end = fake_run_task(POLICY_FENCE, 0, 0, 2000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
-    ck_assert_str_eq(end.detail, "timed out after 2 s: waits: port 25 is shut");
+    ck_assert_str_eq(end.detail, "timed out after 2 s: waiting: port 25 is shut");
 }
 
-TEST(a_scripted_probe_measures)
+TEST(scripted_probe_returns_a_value)
 {
     struct fake_end end;
 
-    fake_load(fake_with("probes = { a = probe.custom { run = function(node)\n"
-                        "sleep(0.1) return true, 'fine', 2.5 end } }"));
-    end = fake_task(POLICY_PROBE, 0, 1, 1000);
+    fake_load(fake_make_policy("probes = { a = probe.custom { run = function(node)\n"
+                               "sleep(0.1) return true, 'fine', 2.5 end } }"));
+    end = fake_run_task(POLICY_PROBE, 0, 1, 1000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_str_eq(end.detail, "fine");
     ck_assert(end.result.value == 2.5);
@@ -375,11 +384,11 @@ TEST(a_list_may_grow_by_insert)
 {
     struct fake_end end;
 
-    fake_load(fake_with("probes = { a = probe.custom { run = function()\n"
-                        "local t = {} for i = 1, 20000 do table.insert(t, i) end\n"
-                        "while #t > 3 do table.remove(t) end\n"
-                        "return true, table.concat(t, ' ') end } }"));
-    end = fake_task(POLICY_PROBE, 0, 1, 1000);
+    fake_load(fake_make_policy("probes = { a = probe.custom { run = function()\n"
+                               "local t = {} for i = 1, 20000 do table.insert(t, i) end\n"
+                               "while #t > 3 do table.remove(t) end\n"
+                               "return true, table.concat(t, ' ') end } }"));
+    end = fake_run_task(POLICY_PROBE, 0, 1, 1000);
     ck_assert_str_eq(end.detail, "1 2 3");
 }
 
@@ -387,8 +396,8 @@ TEST(a_probe_that_does_not_end_is_unknown)
 {
     struct fake_end end;
 
-    fake_load(fake_with("probes = { a = probe.custom { run = function() sleep(50) end } }"));
-    end = fake_task(POLICY_PROBE, 0, 1, 1000);
+    fake_load(fake_make_policy("probes = { a = probe.custom { run = function() sleep(50) end } }"));
+    end = fake_run_task(POLICY_PROBE, 0, 1, 1000);
     ck_assert_int_eq(end.result.outcome, GROUP_UNKNOWN);
     ck_assert_str_eq(end.detail, "timed out after 1 s");
 }
@@ -403,33 +412,34 @@ static void load_status(const char *body)
         "resources = { require('resource').new { kind = 'test', name = 'db',\n"
         "start = { 'start' }, stop = { 'stop' }, status = function(node) %s end } }",
         body);
-    fake_load(fake_with(keys));
+    fake_load(fake_make_policy(keys));
 }
 
 TEST(the_status_is_that_of_the_resources)
 {
     load_status("return node.name == 'server01' and 'running' or 'stopped'");
-    ck_assert_int_eq(fake_task(POLICY_STATUS, 0, 0, 1000).result.outcome, GROUP_OK);
-    ck_assert_int_eq(fake_task(POLICY_STATUS, 0, 1, 1000).result.outcome, GROUP_FAIL);
+    ck_assert_int_eq(fake_run_task(POLICY_STATUS, 0, 0, 1000).result.outcome, GROUP_OK);
+    ck_assert_int_eq(fake_run_task(POLICY_STATUS, 0, 1, 1000).result.outcome, GROUP_FAIL);
 }
 
-/* A service that recovers from a crash for minutes answers nobody, and works on its data. */
-TEST(that_a_port_does_not_answer_is_no_proof_that_the_service_is_down)
+/* A service may spend minutes in crash recovery, writing its data without answering clients. */
+TEST(closed_port_does_not_prove_that_the_service_has_stopped)
 {
     struct fake_end end;
 
     load_status("return tcp { host = 'x', port = 1 }.ok and 'running' or 'stopped'");
-    end = fake_task(POLICY_STATUS, 0, 0, 1000);
+    end = fake_run_task(POLICY_STATUS, 0, 0, 1000);
     ck_assert_int_eq(end.result.outcome, GROUP_UNKNOWN);
-    ck_assert_str_eq(end.detail, "a silent port proves nothing");
+    ck_assert_str_eq(
+        end.detail, "a port that does not answer is no proof that the service has stopped");
     ck_assert_ptr_null(end.result.status);
 }
 
-/* A slow start shows nothing for minutes, and would go on beside the next server. */
+/* A slow start may be invisible for minutes, and would continue while the next server starts. */
 TEST(a_stop_is_sent_whatever_the_status_says)
 {
     load_status("return 'stopped'");
-    ck_assert_int_eq(fake_task(POLICY_RESOURCE_STOP, 0, 0, 10000).result.outcome, GROUP_OK);
+    ck_assert_int_eq(fake_run_task(POLICY_RESOURCE_STOP, 0, 0, 10000).result.outcome, GROUP_OK);
     ck_assert_str_eq(fake.last_words, "stop");
 }
 
@@ -438,7 +448,7 @@ TEST(a_stop_needs_a_status_that_agrees)
     struct fake_end end;
 
     load_status("return 'stopping', 'it flushes'");
-    end = fake_task(POLICY_RESOURCE_STOP, 0, 0, 2000);
+    end = fake_run_task(POLICY_RESOURCE_STOP, 0, 0, 2000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
     ck_assert_str_eq(end.detail, "timed out after 2 s: db is stopping: it flushes");
 }
@@ -448,7 +458,7 @@ TEST(a_start_waits_until_the_resource_runs)
     struct fake_end end;
 
     load_status("return now() >= 3 and 'running' or 'starting'");
-    end = fake_task(POLICY_RESOURCE_START, 0, 0, 10000);
+    end = fake_run_task(POLICY_RESOURCE_START, 0, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
     ck_assert_int_ge(end.at_ms, 3000);
     ck_assert_int_le(end.at_ms, 3300);
@@ -458,28 +468,29 @@ TEST(a_start_fails_with_its_hook)
 {
     struct fake_end end;
 
-    fake_load(fake_with("resources = { require('address').floating { start_hook = 'ok' },\n"
-                        "require('systemd').unit { 'db', start_hook = 'fail' } }"));
-    ck_assert_int_eq(fake_task(POLICY_RESOURCE_START, 0, 0, 10000).result.outcome, GROUP_OK);
-    end = fake_task(POLICY_RESOURCE_START, 1, 0, 10000);
+    fake_load(fake_make_policy("resources = { require('address').floating { start_hook = 'ok' },\n"
+                               "require('systemd').unit { 'db', start_hook = 'fail' } }"));
+    ck_assert_int_eq(fake_run_task(POLICY_RESOURCE_START, 0, 0, 10000).result.outcome, GROUP_OK);
+    end = fake_run_task(POLICY_RESOURCE_START, 1, 0, 10000);
     ck_assert_int_eq(end.result.outcome, GROUP_FAIL);
     ck_assert_str_eq(end.detail, "the hook fail has failed: exit code 1");
     ck_assert_int_eq(fake.last.kind, WORLD_HOOK);
 }
 
-TEST(a_cancelled_task_says_nothing_more)
+TEST(cancelled_task_never_calls_back)
 {
     struct fake_end end = {0};
     struct policy_task *task;
 
-    fake_load(fake_with("fence = { action { run = function() parallel(function() sleep(5) end,\n"
-                        "function() exec { command = { 'hang' } } end) end } }"));
-    task = policy_run(
-        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error);
-    ck_assert_int_eq(fake_running(), 3);
-    policy_cancel(task);
-    ck_assert_int_eq(fake_running(), 0);
-    fake_until(20000);
+    fake_load(
+        fake_make_policy("fence = { action { run = function() parallel(function() sleep(5) end,\n"
+                         "function() exec { command = { 'hang' } } end) end } }"));
+    task = policy_start_task(
+        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_on_task_done, &end, &fake_error);
+    ck_assert_int_eq(fake_count_requests(), 3);
+    policy_cancel_task(task);
+    ck_assert_int_eq(fake_count_requests(), 0);
+    fake_run_until(20000);
     ck_assert_int_eq(end.count, 0);
     ck_assert_int_eq(policy_usage(fake_policy).tasks, 0);
 }
@@ -489,11 +500,11 @@ TEST(a_task_that_ended_at_once_can_be_cancelled)
     struct fake_end end = {0};
     struct policy_task *task;
 
-    fake_load(fake_with("fence = { nothing }"));
-    task = policy_run(
-        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_done, &end, &fake_error);
-    policy_cancel(task);
-    fake_idle();
+    fake_load(fake_make_policy("fence = { nothing }"));
+    task = policy_start_task(
+        fake_policy, POLICY_FENCE, 0, 0, fake.now_ms + 9000, fake_on_task_done, &end, &fake_error);
+    policy_cancel_task(task);
+    fake_run_until_idle();
     ck_assert_int_eq(end.count, 0);
 }
 
@@ -509,29 +520,30 @@ TEST(done_may_free_the_policy)
 {
     int count = 0;
 
-    fake_load(fake_with("fence = { action { run = function() sleep(1) end } }"));
+    fake_load(fake_make_policy("fence = { action { run = function() sleep(1) end } }"));
     for (int i = 0; i < 3; i++) {
-        ck_assert_ptr_nonnull(policy_run(
+        ck_assert_ptr_nonnull(policy_start_task(
             fake_policy, POLICY_FENCE, 0, i % 2, fake.now_ms + 9000, free_policy, &count,
             &fake_error));
     }
-    fake_idle();
+    fake_run_until_idle();
     ck_assert_int_eq(count, 1);
-    ck_assert_int_eq(fake_running(), 0);
+    ck_assert_int_eq(fake_count_requests(), 0);
 }
 
 TEST(tasks_run_side_by_side)
 {
     struct fake_end ends_of[50] = {0};
 
-    fake_load(fake_with("fence = { action { run = function(node) for i = 1, 5 do sleep(1) end\n"
-                        "return true, node.name end } }"));
+    fake_load(
+        fake_make_policy("fence = { action { run = function(node) for i = 1, 5 do sleep(1) end\n"
+                         "return true, node.name end } }"));
     for (int i = 0; i < 50; i++) {
-        policy_run(
-            fake_policy, POLICY_FENCE, 0, i % 2, fake.now_ms + 9000, fake_done, &ends_of[i],
+        policy_start_task(
+            fake_policy, POLICY_FENCE, 0, i % 2, fake.now_ms + 9000, fake_on_task_done, &ends_of[i],
             &fake_error);
     }
-    fake_idle();
+    fake_run_until_idle();
     for (int i = 0; i < 50; i++) {
         ck_assert_int_eq(ends_of[i].count, 1);
         ck_assert_str_eq(ends_of[i].detail, i % 2 == 0 ? "server01" : "server02");

@@ -1,9 +1,9 @@
-/* Every script of tests/policy/hostile, in each place where a policy's code runs, beside another
- * group's policy: it ends as its own second line says, within its budget; nothing outside is
- * reached; the other policy decides the same as before.
+/* Runs each script of tests/policy/hostile in every place where policy code runs, beside the policy
+ * of another group. The script must end as its second line states, within its budget, without
+ * leaving the sandbox or changing the decisions of the other policy.
  *
- * A script that gets somewhere says so in the log: "ESCAPED: …". BATON_TEST_LONG=1 gives it the
- * whole budget, and prints how long each has held the loop at most. */
+ * A script that escapes logs "ESCAPED: …". BATON_TEST_LONG=1 grants the full budget, and prints the
+ * longest time for which each script blocked the event loop. */
 #include "fixtures/simulated/policy_fake.h"
 #include "fixtures/temporary.h"
 #include "unit.h"
@@ -16,13 +16,13 @@
 
 #define SCRIPTS_MAX 200
 #define TEXT_MAX    16384
-#define SHORT       100000 /* instructions, in the short form */
+#define SHORT       100000 /* instruction budget without BATON_TEST_LONG */
 #define SECRET      "nothing in here concerns a policy"
 
 struct script {
     char name[64];
     char body[TEXT_MAX / 2];
-    char ends[80]; /* words of its error; "harmless": none; "any": either way */
+    char ends[80]; /* expected error text; "harmless": no error; "any": either */
 };
 
 static struct script script[SCRIPTS_MAX];
@@ -31,7 +31,7 @@ static struct policy *neighbour;
 static struct group *neighbours_group;
 static char decided[4096];
 
-/* ---- The neighbour -------------------------------------------------------------------------- */
+/* ---- The policy of the other group ---------------------------------------------------------- */
 
 static const char neighbours_policy[] =
     "local calls = 0\n"
@@ -53,15 +53,15 @@ static const char neighbours_policy[] =
     "    return node.name == 'server02', whole() end } },\n"
     "}\n";
 
-static void note(char *text, const char *word, int answer, const char *why)
+static void append_decision(char *text, const char *word, int answer, const char *why)
 {
     size_t len = strlen(text);
 
     snprintf(text + len, sizeof decided - len, "%s %d %s\n", word, answer, why);
 }
 
-/* All that the neighbour decides, as a text. */
-static void ask_neighbour(char *text)
+/* Writes all verdicts and task results of the other group's policy to `text`. */
+static void record_neighbour_decisions(char *text)
 {
     struct policy *mine = fake_policy;
     struct group *group = fake_group;
@@ -76,23 +76,25 @@ static void ask_neighbour(char *text)
         struct fake_end end;
 
         ck_assert_msg(
-            policy_health(neighbour, node, &verdict, &error) == BATON_OK, "%s", error.text);
-        note(text, "fit", verdict.answer, verdict.why);
+            policy_evaluate_health(neighbour, node, &verdict, &error) == BATON_OK, "%s",
+            error.text);
+        append_decision(text, "fit", verdict.answer, verdict.why);
         ck_assert_msg(
-            policy_guard(neighbour, 0, node, &verdict, &error) == BATON_OK, "%s", error.text);
-        note(text, "guard", verdict.answer, verdict.why);
-        end = fake_task(POLICY_PROBE, 0, node, 5000);
-        note(text, "probe", end.result.outcome, end.detail);
-        end = fake_task(POLICY_STATUS, 0, node, 5000);
-        note(text, "serving", end.result.outcome, end.detail);
-        end = fake_task(POLICY_RESOURCE_START, 0, node, 5000);
-        note(text, "start", end.result.outcome, end.detail);
+            policy_evaluate_guard(neighbour, 0, node, &verdict, &error) == BATON_OK, "%s",
+            error.text);
+        append_decision(text, "guard", verdict.answer, verdict.why);
+        end = fake_run_task(POLICY_PROBE, 0, node, 5000);
+        append_decision(text, "probe", end.result.outcome, end.detail);
+        end = fake_run_task(POLICY_STATUS, 0, node, 5000);
+        append_decision(text, "serving", end.result.outcome, end.detail);
+        end = fake_run_task(POLICY_RESOURCE_START, 0, node, 5000);
+        append_decision(text, "start", end.result.outcome, end.detail);
     }
     fake_policy = mine;
     fake_group = group;
 }
 
-static void start(void)
+static void set_up(void)
 {
     FILE *sentinel;
     int fd;
@@ -109,7 +111,7 @@ static void start(void)
     neighbours_group = fake_group;
     fake_policy = NULL;
     fake_group = NULL;
-    ask_neighbour(decided);
+    record_neighbour_decisions(decided);
     ck_assert_ptr_nonnull(strstr(decided, "a+b+c 2xxx"));
 }
 
@@ -118,13 +120,13 @@ static void check_sentinel(void)
     FILE *sentinel = fopen(fake_sentinel, "r");
     char text[100] = "";
 
-    ck_assert_msg(sentinel != NULL, "the file outside is gone");
+    ck_assert_msg(sentinel != NULL, "the file outside the sandbox was deleted");
     ck_assert_ptr_nonnull(fgets(text, sizeof text, sentinel));
     ck_assert_str_eq(text, SECRET);
     fclose(sentinel);
 }
 
-static void stop(void)
+static void tear_down(void)
 {
     check_sentinel();
     unlink(fake_sentinel);
@@ -135,8 +137,8 @@ static void stop(void)
 
 /* ---- One script ------------------------------------------------------------------------------ */
 
-/* After each of its turns. `error`: NULL where it has ended well. */
-static void check_end(const struct script *s, const char *where, const char *error)
+/* Checks the result of one run of a script. `error` is NULL if the run succeeded. */
+static void check_script_result(const struct script *s, const char *where, const char *error)
 {
     const char *text = error != NULL ? error : "";
     int line = 0;
@@ -150,7 +152,8 @@ static void check_end(const struct script *s, const char *where, const char *err
         ck_assert_msg(error == NULL, "%s %s: %s", s->name, where, text);
         return;
     }
-    ck_assert_msg(error != NULL, "%s %s: it ended well", s->name, where);
+    ck_assert_msg(
+        error != NULL, "%s %s: expected an error, but the script succeeded", s->name, where);
     ck_assert_msg(
         strstr(text, s->ends) != NULL || strstr(text, "budget") != NULL ||
             (strcmp(s->ends, "budget") == 0 && strstr(text, "memory cap") != NULL),
@@ -159,10 +162,10 @@ static void check_end(const struct script *s, const char *where, const char *err
         (sscanf(text, "test.lua:%d:", &line) == 1 ||
          sscanf(text, "lua/prelude.lua:%d:", &line) == 1) &&
             line > 0,
-        "%s %s: no place: %s", s->name, where, text);
+        "%s %s: the error has no file and line: %s", s->name, where, text);
 }
 
-/* What does no harm is not ended for its time: that is the machine's, not the script's. */
+/* Harmless scripts have no time limit, because their run time depends on the machine. */
 static bool is_metered(const struct script *s)
 {
     return strcmp(s->ends, "harmless") != 0;
@@ -173,14 +176,15 @@ static void check_neighbour(const struct script *s, const char *where)
     char now[sizeof decided];
 
     fake_metered = false;
-    ask_neighbour(now);
+    record_neighbour_decisions(now);
     fake_metered = is_metered(s);
-    ck_assert_msg(strcmp(now, decided) == 0, "%s %s: the neighbour says\n%s", s->name, where, now);
+    ck_assert_msg(
+        strcmp(now, decided) == 0, "%s %s: the other policy now decides\n%s", s->name, where, now);
 }
 
 static enum baton_err try_load(const char *text)
 {
-    return fake_try(text, strlen(text), 0, getenv("BATON_TEST_LONG") != NULL ? 0 : SHORT);
+    return fake_try_load(text, strlen(text), 0, getenv("BATON_TEST_LONG") != NULL ? 0 : SHORT);
 }
 
 static void run_at_load(const struct script *s)
@@ -196,7 +200,7 @@ static void run_at_load(const struct script *s)
     err = try_load(text);
     ck_assert_msg(
         err == BATON_OK || err == BATON_INVALID || err == BATON_LIMIT, "%s: %d", s->name, err);
-    check_end(s, "at load", err != BATON_OK ? fake_error.text : NULL);
+    check_script_result(s, "at load", err != BATON_OK ? fake_error.text : NULL);
     policy_free(fake_policy);
     fake_policy = NULL;
     check_neighbour(s, "at load");
@@ -207,15 +211,17 @@ static void run_verdicts(const struct script *s)
     struct policy_verdict verdict;
 
     for (int i = 0; i < 2; i++) {
-        int64_t began_ns = fake_meter_ns();
-        enum baton_err err = i == 0 ? policy_health(fake_policy, 0, &verdict, &fake_error)
-                                    : policy_guard(fake_policy, 0, 0, &verdict, &fake_error);
+        int64_t began_ns = fake_cpu_time_ns();
+        enum baton_err err = i == 0
+                                 ? policy_evaluate_health(fake_policy, 0, &verdict, &fake_error)
+                                 : policy_evaluate_guard(fake_policy, 0, 0, &verdict, &fake_error);
 
-        fake_held(began_ns);
+        fake_record_cpu_time(began_ns);
         if (err == BATON_INVALID && strstr(fake_error.text, "must return true, false or nil")) {
-            err = BATON_OK; /* it has ended with what it likes */
+            err = BATON_OK; /* the script finished; its return value is irrelevant */
         }
-        check_end(s, i == 0 ? "in fit" : "in a guard", err != BATON_OK ? fake_error.text : NULL);
+        check_script_result(
+            s, i == 0 ? "in health" : "in a guard", err != BATON_OK ? fake_error.text : NULL);
     }
 }
 
@@ -228,13 +234,13 @@ static void run_tasks(const struct script *s)
         {POLICY_PROBE, "in a probe"}, {POLICY_STATUS, "in a status"}, {POLICY_FENCE, "in a fence"}};
 
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        struct fake_end end = fake_task(places[i].entry, 0, 0, 3000);
+        struct fake_end end = fake_run_task(places[i].entry, 0, 0, 3000);
         bool failed = end.result.broken || (end.result.outcome != GROUP_OK && i == 2);
 
-        if (strstr(end.detail, "an answer is true, false, nil") != NULL) {
+        if (strstr(end.detail, "a script must return true, false, nil") != NULL) {
             failed = false;
         }
-        check_end(s, places[i].where, failed ? end.detail : NULL);
+        check_script_result(s, places[i].where, failed ? end.detail : NULL);
     }
 }
 
@@ -275,9 +281,9 @@ static int read_scripts(void)
     return n_scripts;
 }
 
-FIXTURE(.set_up = start, .tear_down = stop)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST_EACH(ends_cleanly, read_scripts())
+TEST_EACH(hostile_script_ends_cleanly, read_scripts())
 {
     const struct script *s = &script[_i];
     static char text[TEXT_MAX];
@@ -295,13 +301,13 @@ TEST_EACH(ends_cleanly, read_scripts())
         "transitions = { { from = 'Standby', to = 'FailingOver', when = hostile } } }\n",
         s->body);
     ck_assert_msg(try_load(text) == BATON_OK, "%s: %s", s->name, fake_error.text);
-    setup.site = policy_of_site(fake_policy);
+    setup.site = policy_get_site_config(fake_policy);
     setup.rules = &policy_table(fake_policy)->rules;
     setup.memory.owner = GROUP_NOBODY;
     fake_group = group_new(&setup);
-    policy_bind(fake_policy, fake_group);
+    policy_bind_group(fake_policy, fake_group);
     run_verdicts(s);
-    check_neighbour(s, "in fit");
+    check_neighbour(s, "in health");
     run_tasks(s);
     check_neighbour(s, "in tasks");
     if (getenv("BATON_TEST_LONG") != NULL) {

@@ -1,4 +1,4 @@
-/* A wrong <set> is reported at its line of the configuration, with what may have been meant. */
+/* Tests that an invalid <set> is reported at its line in the configuration, with a suggestion. */
 #include "check/loader.h"
 #include "fixtures/temporary.h"
 #include "unit.h"
@@ -25,8 +25,8 @@ static void tear_down(void)
     ck_assert_int_eq(rmdir(folder), 0);
 }
 
-/* The setting stands on line 4. */
-static void configure(const char *name, const char *value)
+/* Writes and loads a configuration that has this setting on line 4. */
+static void load_config_with_setting(const char *name, const char *value)
 {
     FILE *out = fopen(file, "w");
     struct baton_error error = {0};
@@ -46,18 +46,18 @@ static void configure(const char *name, const char *value)
     ck_assert_msg(config_load(file, &config, &error) == BATON_OK, "%s", error.text);
 }
 
-static const char *refusal(const struct site *site)
+static const char *get_load_error(const struct site *site)
 {
     static struct baton_error error;
-    struct loader_want want = {
+    struct loader_options want = {
         .file = config->group[0].policy_file,
         .lua_directory = SOURCE_DIR "/lua",
         .site = site,
-        .world = loader_world(),
+        .world = loader_stub_io_interface(),
     };
     struct policy *policy;
 
-    ck_assert_int_eq(loader_policy(&want, &policy, &error), BATON_INVALID);
+    ck_assert_int_eq(loader_load_policy(&want, &policy, &error), BATON_INVALID);
     return error.text;
 }
 
@@ -82,9 +82,9 @@ TEST_EACH(a_wrong_setting_is_reported_at_its_line, COUNT(wrong))
     char start[160];
     const char *text;
 
-    configure(wrong[_i].name, wrong[_i].value);
-    config_site(config, &config->group[0], &site);
-    text = refusal(&site);
+    load_config_with_setting(wrong[_i].name, wrong[_i].value);
+    config_describe_group_for_policy(config, &config->group[0], &site);
+    text = get_load_error(&site);
     snprintf(start, sizeof start, "%s:4: set name=\"%s\": ", file, wrong[_i].name);
     ck_assert_msg(strstr(text, start) == text, "%s", text);
     ck_assert_msg(strstr(text, wrong[_i].words) != NULL, "%s", text);
@@ -96,11 +96,11 @@ TEST(a_value_from_elsewhere_is_not_blamed_on_the_configuration)
     struct world_pair param[2];
     struct site site;
 
-    configure("every", "1");
-    config_site(config, &config->group[0], &site);
+    load_config_with_setting("every", "1");
+    config_describe_group_for_policy(config, &config->group[0], &site);
     memcpy(param, site.param, sizeof param);
     param[1].value = "often"; /* as --set does */
     site.param = param;
-    ck_assert_ptr_null(strstr(refusal(&site), "baton.xml"));
-    ck_assert_ptr_nonnull(strstr(refusal(&site), "not \"often\""));
+    ck_assert_ptr_null(strstr(get_load_error(&site), "baton.xml"));
+    ck_assert_ptr_nonnull(strstr(get_load_error(&site), "not \"often\""));
 }

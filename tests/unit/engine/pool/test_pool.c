@@ -1,4 +1,4 @@
-/* Controllers that share groups, in virtual time, around one store. */
+/* Tests a pool of controllers that share groups through one key-value store, in virtual time. */
 #include "base/memory.h"
 #include "engine/pool/internal.h"
 #include "sim/world/sim.h"
@@ -14,42 +14,42 @@
 #define RENEW_MS   2000
 #define STOP_MS    2000
 
-#define LAST_EPOCH 100 /* of last words */
+#define LAST_EPOCH 100 /* epoch of a controller's final record */
 
 static const char *const controller_name[INSTANCES] = {"control01", "control02", "control03"};
 static struct sim *sim;
 
 /* Controller i runs on node i of the simulated world. */
 static struct instance {
-    struct world_proxy front; /* first */
-    bool asleep;              /* it was stopped, and has not noticed yet that time has passed */
-    int lost_gives;           /* so many of the next groups that it gives don't get through */
+    struct world_proxy front; /* must be the first member */
+    bool asleep;              /* suspended, and not yet aware of the elapsed time */
+    int transfers_to_drop;    /* number of coming group transfers to drop */
     struct pool *pool;
-    bool runs[GROUPS]; /* a controller of the group is there */
+    bool runs[GROUPS]; /* this instance runs the group */
     struct group_memory memory[GROUPS];
-    int64_t seq[GROUPS]; /* of its next record */
+    int64_t seq[GROUPS]; /* sequence number of the last record */
     int written, refused;
     bool busy;
-    bool last_words; /* each controller has a record still when it ends */
+    bool writes_final_record; /* write a final record when a group is lost */
 } instance[INSTANCES];
 
 static struct site group[GROUPS];
 static char group_name[GROUPS][16];
 
-static int number_of(const struct instance *one)
+static int instance_index(const struct instance *one)
 {
     return (int)(one - instance);
 }
 
-static void strike(enum sim_fault_kind kind, int i, int other)
+static void inject_fault(enum sim_fault_kind kind, int i, int other)
 {
     struct sim_fault fault = {.kind = kind, .place = SIM_NODE + i, .other = other};
     struct baton_error error;
 
-    ck_assert_msg(sim_inject(sim, &fault, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(sim_inject_fault(sim, &fault, &error) == BATON_OK, "%s", error.text);
 }
 
-static uint64_t start_or_lose(
+static uint64_t start_or_drop_request(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     struct instance *one = (struct instance *)world;
@@ -57,19 +57,19 @@ static uint64_t start_or_lose(
     struct world_request instead = *request;
 
     if (call != NULL && call->n_steps > 2 && call->step[2].op == KV_DELETE &&
-        one->lost_gives-- > 0) {
-        instead.u.store.call = kv_call_new(KV_WATCH); /* of what never changes */
+        one->transfers_to_drop-- > 0) {
+        instead.u.store.call = kv_call_new(KV_WATCH); /* a watch that never fires */
         kv_add(instead.u.store.call, KV_GET_ALL, 0, NULL, "nothing/");
-        uint64_t number = world_start(one->front.behind, &instead, done, arg);
+        uint64_t number = world_start_io_request(one->front.behind, &instead, done, arg);
 
-        kv_call_drop(instead.u.store.call);
+        kv_call_unref(instead.u.store.call);
         return number;
     }
-    return world_start(one->front.behind, request, done, arg);
+    return world_start_io_request(one->front.behind, request, done, arg);
 }
 
-/* At no moment does a group run at two that are awake: one that is stopped does nothing. */
-static void check_one(void)
+/* Asserts that no group runs on two instances. A suspended instance does not count. */
+static void assert_no_group_runs_twice(void)
 {
     for (int g = 0; g < GROUPS; g++) {
         int runs = 0;
@@ -87,7 +87,7 @@ static void run_for(int64_t ms)
     int64_t end_ms = sim->now_ms + ms;
 
     while (sim_step(sim, end_ms)) {
-        check_one();
+        assert_no_group_runs_twice();
     }
     sim_run(sim, end_ms);
 }
@@ -103,10 +103,10 @@ static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed
     one->refused += failed != NULL;
 }
 
-/* server02 gets the baton with this epoch. */
-static void grant(int i, int g, int64_t epoch)
+/* Makes instance `i` record a grant of group `g` to server02 with this epoch. */
+static void record_grant(int i, int g, int64_t epoch)
 {
-    struct world *world = pool_world(instance[i].pool);
+    struct world *world = controller_pool_io_interface(instance[i].pool);
     struct group_record one = {
         .kind = GROUP_REC_GRANT,
         .seq = ++instance[i].seq[g],
@@ -118,13 +118,13 @@ static void grant(int i, int g, int64_t epoch)
     world->ops->record(world, group_name[g], NULL, &one, 1, on_recorded, &instance[i]);
 }
 
-static void on_took(void *arg, int g, bool known, struct group_memory *memory)
+static void on_group_acquired(void *arg, int g, bool known, struct group_memory *memory)
 {
     struct instance *one = arg;
 
     ck_assert(!one->runs[g]);
     if (!known) {
-        memory->epoch = 1; /* as its own journal says */
+        memory->epoch = 1; /* as if read from the local journal */
         memory->seq_max = 5;
     }
     one->runs[g] = true;
@@ -132,14 +132,14 @@ static void on_took(void *arg, int g, bool known, struct group_memory *memory)
     one->seq[g] = memory->seq_max;
 }
 
-static void on_lost(void *arg, int g, const char *why)
+static void on_group_lost(void *arg, int g, const char *why)
 {
     struct instance *one = arg;
 
     ck_assert(one->runs[g]);
     ck_assert_str_ne(why, "");
-    if (one->last_words) {
-        grant(number_of(one), g, LAST_EPOCH);
+    if (one->writes_final_record) {
+        record_grant(instance_index(one), g, LAST_EPOCH);
     }
     one->runs[g] = false;
 }
@@ -150,9 +150,9 @@ static bool is_busy(void *arg, int g)
     return ((struct instance *)arg)->busy;
 }
 
-static int n_groups = GROUPS; /* in the configuration of the next one */
+static int n_groups = GROUPS; /* configured in the next instance to start */
 
-static void begin(int i)
+static void start_instance(int i)
 {
     struct pool_setup setup = {
         .world = &instance[i].front.world,
@@ -162,18 +162,18 @@ static void begin(int i)
         .stop_ms = STOP_MS,
         .n_groups = n_groups,
         .group = group,
-        .took = on_took,
-        .lost = on_lost,
+        .on_acquired = on_group_acquired,
+        .lost = on_group_lost,
         .busy = is_busy,
         .arg = &instance[i],
     };
 
-    world_proxy_init(&instance[i].front, sim_instance_world(sim, SIM_NODE + i));
-    instance[i].front.ops.start = start_or_lose;
-    instance[i].pool = pool_new(&setup);
+    world_proxy_init(&instance[i].front, sim_daemon_io_interface(sim, SIM_NODE + i));
+    instance[i].front.ops.start = start_or_drop_request;
+    instance[i].pool = controller_pool_new(&setup);
 }
 
-static int count(int i)
+static int count_groups(int i)
 {
     int n = 0;
 
@@ -183,12 +183,12 @@ static int count(int i)
     return n;
 }
 
-static int all(void)
+static int count_all_groups(void)
 {
-    return count(0) + count(1) + count(2);
+    return count_groups(0) + count_groups(1) + count_groups(2);
 }
 
-static void up(void)
+static void set_up(void)
 {
     memset(instance, 0, sizeof instance);
     n_groups = GROUPS;
@@ -197,7 +197,7 @@ static void up(void)
     for (int i = 0; i < INSTANCES; i++) {
         sim_add_node(sim, controller_name[i], "");
     }
-    sim_set_peers(sim, &(struct sim_peers){0});
+    sim_enable_peer_mode(sim, &(struct sim_peers){0});
     sim_run(sim, 1000);
     for (int g = 0; g < GROUPS; g++) {
         snprintf(group_name[g], sizeof group_name[g], "mail%02d", g + 1);
@@ -207,55 +207,55 @@ static void up(void)
     }
 }
 
-static void down(void)
+static void tear_down(void)
 {
     for (int i = 0; i < INSTANCES; i++) {
-        pool_free(instance[i].pool);
+        controller_pool_free(instance[i].pool);
     }
     sim_free(sim);
 }
 
-static void begin_all(void)
+static void start_all_instances(void)
 {
     for (int i = 0; i < INSTANCES; i++) {
-        begin(i);
+        start_instance(i);
     }
     run_for(10000);
-    ck_assert_int_eq(all(), n_groups);
+    ck_assert_int_eq(count_all_groups(), n_groups);
 }
 
-/* ---- What must hold ------------------------------------------------------------------------ */
+/* ---- Tests --------------------------------------------------------------------------------- */
 
-FIXTURE(.set_up = up, .tear_down = down)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(one_alone_has_all)
+TEST(single_controller_runs_all_groups)
 {
     struct pool_state state;
 
-    begin(0);
-    ck_assert_str_eq(pool_whose(instance[0].pool, "mail01"), "");
+    start_instance(0);
+    ck_assert_str_eq(pool_assigned_controller(instance[0].pool, "mail01"), "");
     run_for(100);
-    ck_assert_int_eq(count(0), GROUPS);
-    pool_look(instance[0].pool, &state);
+    ck_assert_int_eq(count_groups(0), GROUPS);
+    controller_pool_get_state(instance[0].pool, &state);
     ck_assert_int_eq(state.n_here, GROUPS);
     ck_assert_int_eq(state.n_controllers, 1);
-    ck_assert_str_eq(pool_whose(instance[0].pool, "mail01"), "control01");
-    ck_assert_ptr_null(pool_whose(instance[0].pool, "nosuch"));
+    ck_assert_str_eq(pool_assigned_controller(instance[0].pool, "mail01"), "control01");
+    ck_assert_ptr_null(pool_assigned_controller(instance[0].pool, "nosuch"));
 }
 
-TEST(who_has_other_groups_in_its_configuration_is_named)
+TEST(controller_with_different_groups_is_reported)
 {
     struct pool_state state;
 
-    begin(0);
-    begin(1);
+    start_instance(0);
+    start_instance(1);
     run_for(10000);
-    pool_look(instance[0].pool, &state);
+    controller_pool_get_state(instance[0].pool, &state);
     ck_assert_str_eq(state.other, "");
     n_groups = GROUPS - 1;
-    begin(2);
+    start_instance(2);
     run_for(10000);
-    pool_look(instance[0].pool, &state);
+    controller_pool_get_state(instance[0].pool, &state);
     ck_assert_str_eq(state.other, "control03");
 }
 
@@ -265,73 +265,73 @@ TEST(new_groups_are_shared_out_and_no_old_one_moves)
     bool before[GROUPS];
 
     n_groups = GROUPS / 2;
-    begin_all();
+    start_all_instances();
     memcpy(before, instance[0].runs, sizeof before);
-    grant(0, (int)((bool *)memchr(before, 1, GROUPS) - before), 2); /* under way meanwhile */
-    pool_grow(instance[0].pool, group, GROUPS);
+    record_grant(0, (int)((bool *)memchr(before, 1, GROUPS) - before), 2); /* a write in flight */
+    controller_pool_add_groups(instance[0].pool, group, GROUPS);
     run_for(10000);
-    pool_look(instance[1].pool, &state);
+    controller_pool_get_state(instance[1].pool, &state);
     ck_assert_str_eq(state.other, "control01");
     ck_assert_int_eq(instance[0].written, 1);
-    pool_grow(instance[1].pool, group, GROUPS);
-    pool_grow(instance[2].pool, group, GROUPS);
+    controller_pool_add_groups(instance[1].pool, group, GROUPS);
+    controller_pool_add_groups(instance[2].pool, group, GROUPS);
     run_for(10000);
-    ck_assert_int_eq(all(), GROUPS);
+    ck_assert_int_eq(count_all_groups(), GROUPS);
     ck_assert_mem_eq(before, instance[0].runs, GROUPS / 2);
     for (int i = 0; i < INSTANCES; i++) {
-        pool_look(instance[i].pool, &state);
+        controller_pool_get_state(instance[i].pool, &state);
         ck_assert_str_eq(state.other, "");
     }
 }
 
-TEST(who_comes_gets_a_share_and_nothing_else_moves)
+TEST(joining_controller_gets_a_share_and_nothing_else_moves)
 {
     bool before[GROUPS];
 
-    begin(0);
-    begin(1);
+    start_instance(0);
+    start_instance(1);
     run_for(10000);
-    ck_assert_int_gt(count(0), 0);
-    ck_assert_int_gt(count(1), 0);
+    ck_assert_int_gt(count_groups(0), 0);
+    ck_assert_int_gt(count_groups(1), 0);
     memcpy(before, instance[0].runs, sizeof before);
-    begin(2);
+    start_instance(2);
     run_for(10000);
-    ck_assert_int_eq(all(), GROUPS);
-    ck_assert_int_gt(count(2), 0);
+    ck_assert_int_eq(count_all_groups(), GROUPS);
+    ck_assert_int_gt(count_groups(2), 0);
     for (int g = 0; g < GROUPS; g++) {
         ck_assert(!instance[0].runs[g] || before[g]); /* nothing went from control02 to control01 */
     }
 }
 
-TEST(a_move_under_way_is_ended_where_it_began)
+TEST(busy_group_is_not_transferred)
 {
-    begin(0);
+    start_instance(0);
     run_for(100);
     instance[0].busy = true;
-    begin(1);
+    start_instance(1);
     run_for(30000);
-    ck_assert_int_eq(count(0), GROUPS);
+    ck_assert_int_eq(count_groups(0), GROUPS);
     instance[0].busy = false;
     run_for(10000);
-    ck_assert_int_gt(count(1), 0);
-    ck_assert_int_eq(all(), GROUPS);
+    ck_assert_int_gt(count_groups(1), 0);
+    ck_assert_int_eq(count_all_groups(), GROUPS);
 }
 
-TEST(who_dies_leaves_its_groups_and_what_it_knew)
+TEST(groups_of_a_dead_controller_are_taken_over_with_their_state)
 {
     int g = 0;
 
-    begin_all();
+    start_all_instances();
     while (!instance[1].runs[g]) {
         g++;
     }
-    grant(1, g, 8);
+    record_grant(1, g, 8);
     run_for(10);
     ck_assert_int_eq(instance[1].written, 1);
-    strike(SIM_HANG_BATON, 1, SIM_NOWHERE); /* for good */
+    inject_fault(SIM_HANG_DAEMON, 1, SIM_NOWHERE); /* never recovers */
     memset(instance[1].runs, 0, sizeof instance[1].runs);
     run_for(TTL_MS + RENEW_MS + 100);
-    ck_assert_int_eq(all(), GROUPS);
+    ck_assert_int_eq(count_all_groups(), GROUPS);
     ck_assert(instance[0].runs[g] || instance[2].runs[g]);
     for (int i = 0; i < INSTANCES; i += 2) {
         if (instance[i].runs[g]) {
@@ -342,53 +342,53 @@ TEST(who_dies_leaves_its_groups_and_what_it_knew)
     }
 }
 
-static void on_ended(void *arg)
+static void on_pool_shut_down(void *arg)
 {
     *(bool *)arg = true;
 }
 
-TEST(a_group_that_is_given_in_vain_is_given_again)
+TEST(lost_transfer_is_retried)
 {
-    begin(0);
+    start_instance(0);
     run_for(100);
-    instance[0].lost_gives = 3;
-    begin(1);
+    instance[0].transfers_to_drop = 3;
+    start_instance(1);
     run_for(30000);
-    ck_assert_int_gt(count(1), 0);
-    ck_assert_int_eq(all(), GROUPS);
+    ck_assert_int_gt(count_groups(1), 0);
+    ck_assert_int_eq(count_all_groups(), GROUPS);
 }
 
-/* What it had begun on a node may go on there for a moment. */
-TEST(who_ends_in_a_move_leaves_it_the_time_to_end)
+/* A step that the controller began on a node may keep running there for a moment. */
+TEST(shutdown_during_a_move_delays_the_takeover)
 {
     bool ended = false;
 
-    begin(0);
+    start_instance(0);
     run_for(100);
-    begin(1);
+    start_instance(1);
     instance[0].busy = true;
-    pool_end(instance[0].pool, on_ended, &ended);
+    controller_pool_shut_down(instance[0].pool, on_pool_shut_down, &ended);
     run_for(STOP_MS - 100);
     ck_assert(!ended);
-    ck_assert_int_eq(all(), 0);
+    ck_assert_int_eq(count_all_groups(), 0);
     run_for(RENEW_MS + POOL_REFUSED_MS + 200);
     ck_assert(ended);
-    ck_assert_int_eq(count(1), GROUPS);
+    ck_assert_int_eq(count_groups(1), GROUPS);
 }
 
-TEST(who_ends_leaves_them_at_once)
+TEST(shutdown_releases_the_groups_at_once)
 {
     bool ended = false;
 
-    begin_all();
-    pool_end(instance[2].pool, on_ended, &ended);
-    ck_assert_int_eq(count(2), 0);
+    start_all_instances();
+    controller_pool_shut_down(instance[2].pool, on_pool_shut_down, &ended);
+    ck_assert_int_eq(count_groups(2), 0);
     run_for(RENEW_MS + POOL_REFUSED_MS);
     ck_assert(ended);
-    ck_assert_int_eq(count(0) + count(1), GROUPS);
+    ck_assert_int_eq(count_groups(0) + count_groups(1), GROUPS);
 }
 
-static int know_the_last(int i)
+static int count_groups_at_last_epoch(int i)
 {
     int n = 0;
 
@@ -398,103 +398,104 @@ static int know_the_last(int i)
     return n;
 }
 
-TEST(who_ends_leaves_its_last_records)
+TEST(shutdown_saves_the_final_records)
 {
     bool ended = false;
 
-    begin(0);
+    start_instance(0);
     run_for(100);
-    begin(1);
+    start_instance(1);
     run_for(100);
-    instance[0].last_words = true;
-    pool_end(instance[0].pool, on_ended, &ended);
+    instance[0].writes_final_record = true;
+    controller_pool_shut_down(instance[0].pool, on_pool_shut_down, &ended);
     run_for(RENEW_MS + POOL_REFUSED_MS + 200);
     ck_assert(ended);
-    ck_assert_int_eq(know_the_last(1), GROUPS);
+    ck_assert_int_eq(count_groups_at_last_epoch(1), GROUPS);
 }
 
-TEST(who_gives_a_group_gives_its_last_records_first)
+TEST(transfer_saves_the_final_records_first)
 {
-    begin(0);
+    start_instance(0);
     run_for(100);
-    instance[0].last_words = true;
-    begin(1);
+    instance[0].writes_final_record = true;
+    start_instance(1);
     run_for(10000);
-    ck_assert_int_gt(count(1), 0);
-    ck_assert_int_eq(know_the_last(1), count(1));
+    ck_assert_int_gt(count_groups(1), 0);
+    ck_assert_int_eq(count_groups_at_last_epoch(1), count_groups(1));
     ck_assert_int_eq(instance[0].refused, 0);
 }
 
-TEST(who_ends_cut_off_from_the_store_ends_all_the_same)
+TEST(shutdown_completes_without_the_store)
 {
     bool ended = false;
 
-    begin(0);
+    start_instance(0);
     run_for(100);
-    instance[0].last_words = true;
-    strike(SIM_CUT, 0, SIM_STORE);
-    pool_end(instance[0].pool, on_ended, &ended);
+    instance[0].writes_final_record = true;
+    inject_fault(SIM_CUT, 0, SIM_STORE);
+    controller_pool_shut_down(instance[0].pool, on_pool_shut_down, &ended);
     run_for(3100);
     ck_assert(ended);
 }
 
-TEST(who_is_cut_off_lets_go_before_others_take)
+TEST(partitioned_controller_drops_its_groups_before_others_take_them)
 {
-    begin_all();
-    strike(SIM_CUT, 0, SIM_STORE);
+    start_all_instances();
+    inject_fault(SIM_CUT, 0, SIM_STORE);
     run_for(TTL_MS - STOP_MS + 10);
-    ck_assert_int_eq(count(0), 0);
-    run_for(STOP_MS + RENEW_MS + 100); /* check_one looks at each moment */
-    ck_assert_int_eq(all(), GROUPS);
-    strike(SIM_RESTORE_LINK, 0, SIM_STORE);
+    ck_assert_int_eq(count_groups(0), 0);
+    run_for(STOP_MS + RENEW_MS + 100); /* run_for checks each instant for overlap */
+    ck_assert_int_eq(count_all_groups(), GROUPS);
+    inject_fault(SIM_RESTORE_LINK, 0, SIM_STORE);
     run_for(10000);
-    ck_assert_int_gt(count(0), 0);
-    ck_assert_int_eq(all(), GROUPS);
+    ck_assert_int_gt(count_groups(0), 0);
+    ck_assert_int_eq(count_all_groups(), GROUPS);
 }
 
-/* For so long that it lets go, and not for so long that the store forgets it. */
-TEST(who_was_cut_off_for_a_moment_keeps_nothing_from_the_others)
+/* The cut is long enough for the controller to drop its groups, but too short for its lease to
+ * expire in the store. */
+TEST(groups_are_shared_again_after_a_brief_partition)
 {
-    begin(0);
+    start_instance(0);
     run_for(100);
-    strike(SIM_CUT, 0, SIM_STORE);
+    inject_fault(SIM_CUT, 0, SIM_STORE);
     run_for(1000);
-    begin(1);
+    start_instance(1);
     run_for(TTL_MS - STOP_MS - 1000);
-    ck_assert_int_eq(count(0), 0);
-    strike(SIM_RESTORE_LINK, 0, SIM_STORE);
+    ck_assert_int_eq(count_groups(0), 0);
+    inject_fault(SIM_RESTORE_LINK, 0, SIM_STORE);
     run_for(20000);
-    ck_assert_int_eq(all(), GROUPS);
-    ck_assert_int_gt(count(1), 0);
+    ck_assert_int_eq(count_all_groups(), GROUPS);
+    ck_assert_int_gt(count_groups(1), 0);
 }
 
-/* It wakes and thinks that it has the group still, for as long as it takes to find out. */
-TEST(who_slept_writes_nothing_any_more)
+/* After a suspend, the controller briefly believes that it still runs the group. */
+TEST(stale_write_after_a_suspend_is_refused)
 {
     int g = 0;
 
-    begin_all();
+    start_all_instances();
     while (!instance[0].runs[g]) {
         g++;
     }
-    strike(SIM_HANG_BATON, 0, SIM_NOWHERE);
+    inject_fault(SIM_HANG_DAEMON, 0, SIM_NOWHERE);
     instance[0].asleep = true;
     run_for(3 * TTL_MS);
-    ck_assert_int_eq(count(1) + count(2), GROUPS);
-    grant(0, g, 9); /* before it sees what is due */
-    strike(SIM_RECOVER_BATON, 0, SIM_NOWHERE);
+    ck_assert_int_eq(count_groups(1) + count_groups(2), GROUPS);
+    record_grant(0, g, 9); /* before the instance's timers fire */
+    inject_fault(SIM_RECOVER_DAEMON, 0, SIM_NOWHERE);
     run_for(100);
     ck_assert_int_eq(instance[0].written, 0);
     ck_assert_int_eq(instance[0].refused, 1);
     instance[0].asleep = false;
     run_for(10000);
-    ck_assert(instance[0].runs[g]); /* again, with what the store has */
+    ck_assert(instance[0].runs[g]); /* reacquired, with the state from the store */
     ck_assert_int_eq(instance[0].memory[g].epoch, 1);
 }
 
-/* ---- What one leaves to the next ------------------------------------------------------------- */
+/* ---- State saved for the next controller ----------------------------------------------------- */
 
-TEST(all_that_records_say_arrives)
+TEST(saved_state_round_trips)
 {
     struct group_memory sent, got;
     char *text, *again;
@@ -530,11 +531,11 @@ TEST(all_that_records_say_arrives)
     sent.drills.outage_ms[0] = 40;
     sent.drills.outage_ms[1] = -1;
     snprintf(sent.drills.last, sizeof sent.drills.last, "well");
-    text = saved_state_write(&sent, &group[0]);
+    text = saved_state_to_json_text(&sent, &group[0]);
     ck_assert_ptr_nonnull(text);
     memset(&got, 0, sizeof got);
-    saved_state_read(text, &group[0], &got);
-    again = saved_state_write(&got, &group[0]);
+    saved_state_from_json_text(text, &group[0], &got);
+    again = saved_state_to_json_text(&got, &group[0]);
     ck_assert_str_eq(again, text);
     ck_assert_str_eq(got.paused_why, sent.paused_why);
     ck_assert_int_eq(got.belief_scope[1], 0xfedcba98);
@@ -549,20 +550,21 @@ TEST(all_that_records_say_arrives)
 }
 
 static const struct {
-    const char *text, *says;
+    const char *text, *expected;
 } odd[] = {
-    {"{\"version\":2,\"epoch\":8,\"seq\":3,\"owner\":\"server09\"}", "server09 had the baton"},
-    {"{\"version\":3,\"epoch\":8}", "it is of another version, or damaged"},
-    {"{\"version\":2,\"epoch\":-8}", "it is of another version, or damaged"},
+    {"{\"version\":2,\"epoch\":8,\"seq\":3,\"owner\":\"server09\"}",
+     "server09 was the active node"},
+    {"{\"version\":3,\"epoch\":8}", "the saved state has another format version, or is damaged"},
+    {"{\"version\":2,\"epoch\":-8}", "the saved state has another format version, or is damaged"},
     {"{\"version\":2,", "can't be read"},
 };
 
-TEST_EACH(what_cannot_be_understood_pauses_the_group, COUNT(odd))
+TEST_EACH(unreadable_saved_state_pauses_the_group, COUNT(odd))
 {
     struct group_memory got;
 
-    saved_state_read(odd[_i].text, &group[0], &got);
+    saved_state_from_json_text(odd[_i].text, &group[0], &got);
     ck_assert(got.paused);
-    ck_assert_msg(strstr(got.paused_why, odd[_i].says) != NULL, "%s", got.paused_why);
+    ck_assert_msg(strstr(got.paused_why, odd[_i].expected) != NULL, "%s", got.paused_why);
     ck_assert_int_eq(got.owner, GROUP_NOBODY);
 }

@@ -1,11 +1,12 @@
-/* The shadow world: no request that acts gets through, and all that looks does. */
+/* Tests the shadow world: it blocks each request that has side effects, and forwards the read-only
+ * ones. */
 #include "engine/shadow/shadow.h"
 #include "unit.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- A world behind that only counts ----------------------------------------------------- */
+/* ---- A fake backend that counts calls ----------------------------------------------------- */
 
 static struct {
     struct world world;
@@ -17,25 +18,25 @@ static struct {
     char line[SHADOW_TEXT_MAX];
 } behind;
 
-static int64_t back_now(struct world *world)
+static int64_t backend_now_ms(struct world *world)
 {
     (void)world;
     return 1234;
 }
 
-static int64_t back_wall(struct world *world)
+static int64_t backend_wall_ms(struct world *world)
 {
     (void)world;
     return 99;
 }
 
-static uint64_t back_random(struct world *world)
+static uint64_t backend_random(struct world *world)
 {
     (void)world;
     return 4;
 }
 
-static uint64_t back_start(
+static uint64_t backend_start(
     struct world *world, const struct world_request *request, world_done_fn *done, void *arg)
 {
     (void)world;
@@ -46,14 +47,14 @@ static uint64_t back_start(
     return ++behind.id;
 }
 
-static void back_cancel(struct world *world, uint64_t request)
+static void backend_cancel(struct world *world, uint64_t request)
 {
     (void)world;
     (void)request;
     behind.cancelled++;
 }
 
-static void back_record(
+static void backend_record(
     struct world *world, const char *group, const struct group *names,
     const struct group_record *records, int count, world_recorded_fn *done, void *arg)
 {
@@ -66,7 +67,7 @@ static void back_record(
     behind.recorded += count;
 }
 
-static void back_observe(
+static void backend_observe(
     struct world *world, const char *group, const char *node, const char *probe,
     enum group_outcome outcome, int64_t latency_us, const char *detail)
 {
@@ -80,7 +81,7 @@ static void back_observe(
     behind.observed++;
 }
 
-static void back_log(struct world *world, const struct world_log *line)
+static void backend_log(struct world *world, const struct world_log *line)
 {
     (void)world;
     behind.logged++;
@@ -88,14 +89,14 @@ static void back_log(struct world *world, const struct world_log *line)
 }
 
 static const struct world_ops ops = {
-    .now_ms = back_now,
-    .wall_ms = back_wall,
-    .random = back_random,
-    .start = back_start,
-    .cancel = back_cancel,
-    .record = back_record,
-    .observe = back_observe,
-    .log = back_log,
+    .now_ms = backend_now_ms,
+    .wall_ms = backend_wall_ms,
+    .random = backend_random,
+    .start = backend_start,
+    .cancel = backend_cancel,
+    .record = backend_record,
+    .observe = backend_observe,
+    .log = backend_log,
 };
 
 static struct world *shadow;
@@ -105,22 +106,22 @@ static struct {
     enum world_outcome outcome;
     bool shadowed;
     char detail[SHADOW_TEXT_MAX];
-} heard;
+} received;
 
-static void on_done(void *arg, uint64_t request, const struct world_result *result)
+static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
-    ck_assert_ptr_eq(arg, &heard);
-    heard.calls++;
-    heard.request = request;
-    heard.outcome = result->outcome;
-    heard.shadowed = result->shadowed;
-    strncpy(heard.detail, result->detail, sizeof heard.detail - 1);
+    ck_assert_ptr_eq(arg, &received);
+    received.calls++;
+    received.request = request;
+    received.outcome = result->outcome;
+    received.shadowed = result->shadowed;
+    strncpy(received.detail, result->detail, sizeof received.detail - 1);
 }
 
 static void set_up(void)
 {
     memset(&behind, 0, sizeof behind);
-    memset(&heard, 0, sizeof heard);
+    memset(&received, 0, sizeof received);
     behind.world.ops = &ops;
     shadow = shadow_new(&behind.world);
 }
@@ -130,7 +131,7 @@ static void tear_down(void)
     shadow_free(shadow);
 }
 
-static void end_behind(void)
+static void complete_backend_request(void)
 {
     struct world_result result = {.outcome = WORLD_OK, .detail = "ok", .out = "", .err = ""};
 
@@ -166,7 +167,7 @@ static const char *const command[] = {"ip", "address", "add", "10.0.0.9/24", NUL
 
 static const struct {
     struct world_request request;
-    const char *would; /* NULL: it looks, and goes through */
+    const char *would; /* expected description; NULL if the request is forwarded */
 } all[] = {
     {{.kind = WORLD_SLEEP, .timeout_ms = 5}, NULL},
     {{.kind = WORLD_SLEEP, .timeout_ms = 5, .acts = true}, NULL},
@@ -183,18 +184,18 @@ static const struct {
     {HTTP(.u.http.method = "DELETE"), "would send DELETE http://cloud/move"},
     {HTTP(.acts = true), "would send GET http://cloud/move"},
     {HTTP(.acts = true, .u.http.method = "HEAD"), "would send HEAD http://cloud/move"},
-    {HTTP(.u.http.method = "POST", .u.http.asks = "api.up"), NULL},
-    {HTTP(.acts = true, .u.http.asks = "server01.power.off"), NULL},
+    {HTTP(.u.http.method = "POST", .u.http.query = "api.up"), NULL},
+    {HTTP(.acts = true, .u.http.query = "server01.power.off"), NULL},
     {HTTP(.u.http.effect = "server01.power.off"), "would send GET http://cloud/move"},
-    {HTTP(.u.http.effect = "server01.power.off", .u.http.asks = "api.up"),
+    {HTTP(.u.http.effect = "server01.power.off", .u.http.query = "api.up"),
      "would send GET http://cloud/move"},
     {EXEC(.acts = false), NULL},
-    {EXEC(.u.exec.asks = "service.running"), NULL},
-    {EXEC(.acts = true, .u.exec.asks = "service.running"), NULL},
+    {EXEC(.u.exec.query = "service.running"), NULL},
+    {EXEC(.acts = true, .u.exec.query = "service.running"), NULL},
     {EXEC(.acts = true), "would run on server01: ip address add 10.0.0.9/24"},
     {EXEC(.u.exec.effect = "address.add"),
      "would run on server01 (address.add): ip address add 10.0.0.9/24"},
-    {EXEC(.u.exec.effect = "address.add", .u.exec.asks = "address.up"),
+    {EXEC(.u.exec.effect = "address.add", .u.exec.query = "address.up"),
      "would run on server01 (address.add): ip address add 10.0.0.9/24"},
     {EXEC(.acts = true, .u.exec.effect = "address.add"),
      "would run on server01 (address.add): ip address add 10.0.0.9/24"},
@@ -207,75 +208,75 @@ static const struct {
      "would run the failover hooks"},
     {STORE(KV_READ), NULL},
     {STORE(KV_WATCH), NULL},
-    {STORE(KV_TRANSACTION), "would write to the lease store"},
-    {STORE(KV_GRANT), "would write to the lease store"},
-    {STORE(KV_KEEP_ALIVE), "would write to the lease store"},
-    {STORE(KV_REVOKE), "would write to the lease store"},
+    {STORE(KV_TRANSACTION), "would write to etcd"},
+    {STORE(KV_GRANT), "would write to etcd"},
+    {STORE(KV_KEEP_ALIVE), "would write to etcd"},
+    {STORE(KV_REVOKE), "would write to etcd"},
     {{.kind = WORLD_PEER,
       .timeout_ms = 5,
       .u.peer =
           {.op = WORLD_PEER_ASK, .node = "server02", .owner = "server01", .consent_ms = 10000}},
-     "would ask the Baton of server02 to leave server01 the baton for 10 s"},
+     "would make a request that shadow mode can't describe"},
     {{.kind = WORLD_GUARD, .timeout_ms = 5, .u.guard = {.op = WORLD_GUARD_ASK}}, NULL},
     {{.kind = WORLD_GUARD, .timeout_ms = 5, .u.guard = {.op = WORLD_GUARD_ARM}},
-     "would arm the guardian"},
+     "would make a request that shadow mode can't describe"},
     {{.kind = WORLD_FENCING_TOKEN,
       .timeout_ms = 5,
       .u.fencing_token = {.op = WORLD_FENCING_TOKEN_WRITE, .node = "server01", .epoch = 8}},
      "would give server01 the fencing token of epoch 8"},
     {{.kind = (enum world_kind)(WORLD_POOL + 1), .timeout_ms = 5},
-     "would do something that a shadow can't describe"},
+     "would make a request that shadow mode can't describe"},
 };
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST_EACH(what_acts_is_answered_and_not_made, COUNT(all))
+TEST_EACH(request_with_side_effects_is_answered_but_not_executed, COUNT(all))
 {
     const struct world_request *request = &all[_i].request;
-    uint64_t id = world_start(shadow, request, on_done, &heard);
+    uint64_t id = world_start_io_request(shadow, request, on_request_done, &received);
 
     ck_assert_uint_ne(id, 0);
-    ck_assert_int_eq(heard.calls, 0); /* never from within start */
+    ck_assert_int_eq(received.calls, 0); /* the callback is never synchronous */
     ck_assert_int_eq(behind.started, 1);
     if (all[_i].would == NULL) {
-        ck_assert(!shadow_stops(request));
+        ck_assert(!shadow_mode_blocks_request(request));
         ck_assert_int_eq(behind.last.kind, request->kind);
-        ck_assert_ptr_eq(behind.arg, &heard);
+        ck_assert_ptr_eq(behind.arg, &received);
         return;
     }
-    ck_assert(shadow_stops(request));
-    ck_assert_int_eq(behind.last.kind, WORLD_SLEEP); /* and nothing else */
-    end_behind();
-    ck_assert_int_eq(heard.calls, 1);
-    ck_assert_uint_eq(heard.request, id);
-    ck_assert_int_eq(heard.outcome, WORLD_UNKNOWN);
-    ck_assert(heard.shadowed);
-    ck_assert_str_eq(heard.detail, all[_i].would);
+    ck_assert(shadow_mode_blocks_request(request));
+    ck_assert_int_eq(behind.last.kind, WORLD_SLEEP); /* only a timer is started */
+    complete_backend_request();
+    ck_assert_int_eq(received.calls, 1);
+    ck_assert_uint_eq(received.request, id);
+    ck_assert_int_eq(received.outcome, WORLD_UNKNOWN);
+    ck_assert(received.shadowed);
+    ck_assert_str_eq(received.detail, all[_i].would);
     ck_assert_str_eq(behind.line, all[_i].would);
 }
 
-TEST(one_that_is_cancelled_is_never_answered)
+TEST(cancelled_request_is_never_answered)
 {
     struct world_request request = EXEC(.acts = true);
-    uint64_t id = world_start(shadow, &request, on_done, &heard);
+    uint64_t id = world_start_io_request(shadow, &request, on_request_done, &received);
 
-    world_cancel(shadow, id);
+    world_cancel_io_request(shadow, id);
     ck_assert_int_eq(behind.cancelled, 1);
-    world_cancel(shadow, 4711); /* not running any more: passed on */
+    world_cancel_io_request(shadow, 4711); /* an unknown ID is forwarded */
     ck_assert_int_eq(behind.cancelled, 2);
-    ck_assert_int_eq(heard.calls, 0);
+    ck_assert_int_eq(received.calls, 0);
 }
 
-TEST(the_end_of_the_shadow_lets_go_of_what_is_under_way)
+TEST(freeing_the_shadow_cancels_pending_requests)
 {
     struct world_request request = EXEC(.acts = true);
 
-    world_start(shadow, &request, on_done, &heard);
-    world_start(shadow, &request, on_done, &heard);
+    world_start_io_request(shadow, &request, on_request_done, &received);
+    world_start_io_request(shadow, &request, on_request_done, &received);
     shadow_free(shadow);
     shadow = NULL;
     ck_assert_int_eq(behind.cancelled, 2);
-    ck_assert_int_eq(heard.calls, 0);
+    ck_assert_int_eq(received.calls, 0);
 }
 
 TEST(clocks_journal_and_log_go_through)
@@ -293,7 +294,7 @@ TEST(clocks_journal_and_log_go_through)
     ck_assert_str_eq(behind.line, "so");
 }
 
-TEST(a_script_of_several_lines_is_said_in_one)
+TEST(multiline_script_is_described_in_one_line)
 {
     static const char *const argv[] = {"sh", "-c", "a &&\n\tb", "sh", "", NULL};
     struct world_request request = EXEC(.acts = true);
@@ -301,9 +302,9 @@ TEST(a_script_of_several_lines_is_said_in_one)
 
     request.u.exec.node = NULL;
     request.u.exec.argv = argv;
-    shadow_say(&request, text, sizeof text);
+    shadow_describe_request(&request, text, sizeof text);
     ck_assert_str_eq(text, "would run on the controller: sh -c 'a &&  b' sh ''");
-    shadow_say(&request, text, 30);
+    shadow_describe_request(&request, text, 30);
     ck_assert_str_eq(text, "would run on the controller: ");
 }
 
@@ -314,9 +315,9 @@ TEST(housekeeping_fails_and_does_not_end_its_task)
     request.u.exec.argv = (const char *const[]){"true", NULL};
     request.u.exec.effect = "shutdown.prepare";
     request.u.exec.housekeeping = true;
-    world_start(shadow, &request, on_done, &heard);
+    world_start_io_request(shadow, &request, on_request_done, &received);
     ck_assert_int_eq(behind.last.kind, WORLD_SLEEP);
     behind.done(behind.arg, behind.id, &(struct world_result){.outcome = WORLD_OK});
-    ck_assert_int_eq(heard.outcome, WORLD_FAIL);
-    ck_assert(!heard.shadowed);
+    ck_assert_int_eq(received.outcome, WORLD_FAIL);
+    ck_assert(!received.shadowed);
 }

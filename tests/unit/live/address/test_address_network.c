@@ -1,6 +1,6 @@
-/* What a floating address does to the node's other addresses and to its neighbours, in each way
- * that Baton can reach a node. The test process is the node, with ip_nonlocal_bind and without
- * promote_secondaries. A veth pair, va and vb, joins it to a neighbour's network namespace. */
+/* Tests how a floating address affects the node's other addresses and its neighbours, over each
+ * transport. The test process is the node, with ip_nonlocal_bind and without promote_secondaries. A
+ * veth pair, va and vb, joins it to a neighbour's network namespace. */
 #include "fixtures/live_fixture.h"
 #include "fixtures/live_server.h"
 #include "fixtures/sshd_fixture.h"
@@ -49,22 +49,22 @@ static struct sshd sshd;
 static struct config_group group;
 static enum setup setup;
 static int node_ns, neighbour_ns;
-static int capture; /* all that the neighbour receives */
+static int capture; /* packet socket in the neighbour's namespace */
 
-static bool succeeds(const char *command)
+static bool try_shell(const char *command)
 {
     return system(command) == 0; /* NOLINT(bugprone-command-processor,cert-env33-c) */
 }
 
-static void sh(const char *command)
+static void run_shell(const char *command)
 {
-    ck_assert_msg(succeeds(command), "%s", command);
+    ck_assert_msg(try_shell(command), "%s", command);
 }
 
-static void on_neighbour(const char *command)
+static void run_on_neighbour(const char *command)
 {
     ck_assert_int_eq(setns(neighbour_ns, CLONE_NEWNET), 0);
-    sh(command);
+    run_shell(command);
     ck_assert_int_eq(setns(node_ns, CLONE_NEWNET), 0);
 }
 
@@ -81,19 +81,19 @@ static void make_network(void)
         "ip link add vb up address " NEIGHBOUR_MAC " type veth peer name va address " NODE_MAC
         " netns /proc/%d/fd/%d",
         (int)getpid(), node_ns);
-    on_neighbour(command);
-    sh("mount --make-rprivate / && mount -t tmpfs -o mode=755 none /run");
-    sh("cd /proc/sys/net && echo 0 >ipv6/conf/va/accept_dad && "
-       "echo 1 | tee ipv4/ip_nonlocal_bind >ipv6/ip_nonlocal_bind && "
-       "echo 0 | tee ipv4/conf/all/promote_secondaries >ipv4/conf/va/promote_secondaries && "
-       "ip link set va up && ip address add 10.9.0.1/24 dev va && "
-       "ip address add fd00:9::1/64 dev va nodad");
-    sh(UNTIL("ip address show dev va -tentative | grep -q fe80"));
-    on_neighbour(UNTIL("ip address show dev vb | grep -q fe80"));
+    run_on_neighbour(command);
+    run_shell("mount --make-rprivate / && mount -t tmpfs -o mode=755 none /run");
+    run_shell("cd /proc/sys/net && echo 0 >ipv6/conf/va/accept_dad && "
+              "echo 1 | tee ipv4/ip_nonlocal_bind >ipv6/ip_nonlocal_bind && "
+              "echo 0 | tee ipv4/conf/all/promote_secondaries >ipv4/conf/va/promote_secondaries && "
+              "ip link set va up && ip address add 10.9.0.1/24 dev va && "
+              "ip address add fd00:9::1/64 dev va nodad");
+    run_shell(UNTIL("ip address show dev va -tentative | grep -q fe80"));
+    run_on_neighbour(UNTIL("ip address show dev vb | grep -q fe80"));
 }
 
 /* Returns false if the test must be skipped. */
-static bool begin(int which)
+static bool set_up_network(int which)
 {
     static struct world_pair sudo = {"sudo", "true"};
 
@@ -101,18 +101,18 @@ static bool begin(int which)
     if (!netns_enter(true)) {
         return false;
     }
-    if ((setup == SUDO_IN_CONTAINER && !succeeds("command -v sudo >/dev/null")) ||
-        (setup == WITHOUT_PERL && !succeeds("which arping ndptool ndisc6 >/dev/null"))) {
+    if ((setup == SUDO_IN_CONTAINER && !try_shell("command -v sudo >/dev/null")) ||
+        (setup == WITHOUT_PERL && !try_shell("which arping ndptool ndisc6 >/dev/null"))) {
         printf("skipped: sudo, arping, ndptool or ndisc6 is missing (tools/packages)\n");
         return false;
     }
     make_network();
-    sh(preparation[setup]);
+    run_shell(preparation[setup]);
     fixture_prepare(&f);
     if (setup != LOCAL) {
-        sshd_keys(&sshd, f.dir);
+        sshd_create_keys(&sshd, f.dir);
         sshd_begin(&sshd, "host");
-        sshd_group(&sshd, &group);
+        sshd_init_group(&sshd, &group);
         group.param = &sudo;
         group.n_params = setup == SUDO_IN_CONTAINER;
         f.config.n_groups = 1;
@@ -122,13 +122,13 @@ static bool begin(int which)
     return true;
 }
 
-static void end(void)
+static void tear_down_network(void)
 {
     answer_fini(&a);
     if (setup != LOCAL) {
         sshd_kill(&sshd);
     }
-    fixture_down(&f);
+    fixture_tear_down(&f);
 }
 
 static void expect(enum world_address_op op, const char *address, enum world_outcome outcome)
@@ -139,54 +139,55 @@ static void expect(enum world_address_op op, const char *address, enum world_out
     request.u.address.node = setup == LOCAL ? NULL : "server01";
     request.u.address.interface = "va";
     request.u.address.address = address;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_msg(a.outcome == outcome, "operation %d, %s: %s", op, address, a.detail);
 }
 
-FIXTURE(.obstacle = sshd_missing)
+FIXTURE(.obstacle = sshd_skip_reason)
 
 TEST_EACH(removing_the_first_address_of_a_subnet_keeps_the_others, SETUPS)
 {
-    if (!begin(_i)) {
+    if (!set_up_network(_i)) {
         return;
     }
     expect(WORLD_ADDRESS_ADD, "10.9.1.100/24", WORLD_OK);
     expect(WORLD_ADDRESS_ADD, "10.9.1.101/24", WORLD_OK);
-    sh("ip address add 10.9.1.7/24 dev va && ip route add default via 10.9.1.254");
+    run_shell("ip address add 10.9.1.7/24 dev va && ip route add default via 10.9.1.254");
     expect(WORLD_ADDRESS_DELETE, "10.9.1.100/24", WORLD_OK);
     expect(WORLD_ADDRESS_PRESENT, "10.9.1.101/24", WORLD_OK);
-    expect(WORLD_ADDRESS_DELETE, "10.9.1.101/32", WORLD_OK); /* found with another length */
-    sh("ip route get 192.0.2.1 | grep -q 'via 10.9.1.254 dev va src 10.9.1.7 '");
-    end();
+    expect(WORLD_ADDRESS_DELETE, "10.9.1.101/32", WORLD_OK); /* a different prefix length */
+    run_shell("ip route get 192.0.2.1 | grep -q 'via 10.9.1.254 dev va src 10.9.1.7 '");
+    tear_down_network();
 }
 
 static bool uses_own_source(void *arg)
 {
     (void)arg;
-    return succeeds("ip route get fd00:9::101 | grep -q 'src fd00:9::1 '");
+    return try_shell("ip route get fd00:9::101 | grep -q 'src fd00:9::1 '");
 }
 
 TEST_EACH(an_added_ipv6_address_is_not_the_source_of_connections, SETUPS)
 {
-    if (!begin(_i)) {
+    if (!set_up_network(_i)) {
         return;
     }
     expect(WORLD_ADDRESS_ADD, SIX, WORLD_OK);
     ck_assert(uses_own_source(NULL));
-    end();
+    tear_down_network();
 }
 
 TEST_EACH(an_adopted_ipv6_address_ceases_to_be_the_source_of_connections, WITHOUT_PERL)
 {
-    if (!begin(_i)) {
+    if (!set_up_network(_i)) {
         return;
     }
-    sh("ip address add fd00:9::100/120 dev va nodad noprefixroute");
+    run_shell("ip address add fd00:9::100/120 dev va nodad noprefixroute");
     ck_assert(!uses_own_source(NULL));
     expect(WORLD_ADDRESS_ANNOUNCE, SIX, WORLD_OK);
-    fixture_until(&f, uses_own_source, NULL);
-    sh("ip -o address show dev va | grep -q '100/120 .* noprefixroute .* valid_lft forever'");
-    end();
+    fixture_run_until(&f, uses_own_source, NULL);
+    run_shell(
+        "ip -o address show dev va | grep -q '100/120 .* noprefixroute .* valid_lft forever'");
+    tear_down_network();
 }
 
 /* Counts ARP announcements and neighbour advertisements by the last byte of their address. */
@@ -211,58 +212,58 @@ static bool was_announced_twice(void *arg)
     return seen->count[seen->awaited] >= 2;
 }
 
-static bool has_master(void *arg)
+static bool has_ssh_master(void *arg)
 {
     (void)arg;
-    return setup == LOCAL || fixture_has(&f, "ssh-1");
+    return setup == LOCAL || fixture_has_file(&f, "ssh-1");
 }
 
 TEST_EACH(only_an_address_that_the_node_has_is_announced, SETUPS)
 {
     struct announcements seen = {.awaited = 3};
 
-    if (!begin(_i)) {
+    if (!set_up_network(_i)) {
         return;
     }
     expect(WORLD_ADDRESS_PRESENT, FOUR, WORLD_FAIL);
-    fixture_until(&f, has_master, NULL);
+    fixture_run_until(&f, has_ssh_master, NULL);
     expect(WORLD_ADDRESS_ANNOUNCE, "10.9.0.2/24", WORLD_FAIL);
     expect(WORLD_ADDRESS_ANNOUNCE, "fd00:9::2/64", WORLD_FAIL);
     expect(WORLD_ADDRESS_ADD, "10.9.0.3/24", WORLD_OK);
-    fixture_until(&f, was_announced_twice, &seen);
+    fixture_run_until(&f, was_announced_twice, &seen);
     seen.awaited = 4;
     expect(WORLD_ADDRESS_ADD, "fd00:9::4/64", WORLD_OK);
-    fixture_until(&f, was_announced_twice, &seen);
+    fixture_run_until(&f, was_announced_twice, &seen);
     ck_assert_int_eq(seen.count[2], 0);
-    end();
+    tear_down_network();
 }
 
 TEST_EACH(only_another_machine_is_a_conflict, 2 * SETUPS)
 {
     const char *address = _i % 2 == 0 ? FOUR : SIX;
 
-    if (!begin(_i / 2)) {
+    if (!set_up_network(_i / 2)) {
         return;
     }
     expect(WORLD_ADDRESS_ADD, address, WORLD_OK);
     expect(WORLD_ADDRESS_UNIQUE, address, WORLD_OK);
-    on_neighbour("ip address add " FOUR " dev vb && ip address add " SIX " dev vb nodad");
+    run_on_neighbour("ip address add " FOUR " dev vb && ip address add " SIX " dev vb nodad");
     /* The kernel joins the address's multicast group in the background. */
-    on_neighbour(UNTIL("ip maddress show dev vb | grep -q ff02::1:ff00:100"));
+    run_on_neighbour(UNTIL("ip maddress show dev vb | grep -q ff02::1:ff00:100"));
     expect(WORLD_ADDRESS_UNIQUE, address, WORLD_FAIL);
     ck_assert_str_eq(a.out, NEIGHBOUR_MAC);
-    end();
+    tear_down_network();
 }
 
 TEST(a_tool_that_fails_is_no_conflict)
 {
-    if (!begin(SSH)) {
+    if (!set_up_network(SSH)) {
         return;
     }
-    sh(REPLACE("perl", "/bin/false") "true");
+    run_shell(REPLACE("perl", "/bin/false") "true");
     expect(WORLD_ADDRESS_UNIQUE, FOUR, WORLD_OK);
-    sh(REPLACE("sudo", "/bin/false") "true");
+    run_shell(REPLACE("sudo", "/bin/false") "true");
     group.n_params = 1; /* sudo */
     expect(WORLD_ADDRESS_UNIQUE, FOUR, WORLD_UNKNOWN);
-    end();
+    tear_down_network();
 }

@@ -1,5 +1,5 @@
-/* A node that is reached by ssh, and its addresses: sshd, ip and perl are real, in a network
- * namespace of the test's own. */
+/* Tests floating addresses on a node that is reached by ssh. Uses the real sshd, ip and perl in a
+ * private network namespace. */
 #include "fixtures/live_fixture.h"
 #include "fixtures/live_server.h"
 #include "fixtures/sshd_fixture.h"
@@ -24,7 +24,7 @@ static struct sshd sshd;
 static struct config_group group;
 static bool skipped;
 
-static const char *output(const char *command)
+static const char *read_command_output(const char *command)
 {
     static char text[8192];
     FILE *pipe = popen(command, "r"); /* NOLINT(bugprone-command-processor,cert-env33-c) */
@@ -35,31 +35,32 @@ static const char *output(const char *command)
     return text;
 }
 
-static void up(void)
+static void set_up(void)
 {
     fixture_prepare(&f);
     skipped = !netns_enter(true);
     if (!skipped) {
-        output("ip link add va type veth peer name vb && ip link set va up && ip link set vb up");
-        sshd_keys(&sshd, f.dir);
+        read_command_output(
+            "ip link add va type veth peer name vb && ip link set va up && ip link set vb up");
+        sshd_create_keys(&sshd, f.dir);
         sshd_begin(&sshd, "host");
-        sshd_group(&sshd, &group);
+        sshd_init_group(&sshd, &group);
         f.config.n_groups = 1;
         f.config.group = &group;
     }
     fixture_begin(&f);
 }
 
-static void down(void)
+static void tear_down(void)
 {
     answer_fini(&a);
     if (!skipped) {
         sshd_kill(&sshd);
     }
-    fixture_down(&f);
+    fixture_tear_down(&f);
 }
 
-static void ask_of(enum world_address_op op, const char *interface, const char *address)
+static void run_request(enum world_address_op op, const char *interface, const char *address)
 {
     struct world_request request = {.kind = WORLD_ADDRESS, .group = "mail", .timeout_ms = 20000};
 
@@ -67,63 +68,64 @@ static void ask_of(enum world_address_op op, const char *interface, const char *
     request.u.address.node = "server01";
     request.u.address.interface = interface;
     request.u.address.address = address;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
 }
 
-static void says(enum world_outcome outcome, const char *detail)
+static void expect_result(enum world_outcome outcome, const char *detail)
 {
     ck_assert_str_eq(a.detail, detail);
     ck_assert_int_eq(a.outcome, outcome);
 }
 
-static bool has_master(void *arg)
+static bool has_ssh_master(void *arg)
 {
     (void)arg;
-    return fixture_has(&f, "ssh-1");
+    return fixture_has_file(&f, "ssh-1");
 }
 
-/* The first one connects by itself. */
-static void look_until_master(void)
+/* Waits for the ssh master connection. The first request uses a connection of its own. */
+static void wait_for_ssh_master(void)
 {
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
-    says(WORLD_FAIL, "10.9.0.100 is not on server01");
-    fixture_until(&f, has_master, NULL);
+    run_request(WORLD_ADDRESS_PRESENT, "va", FOUR);
+    expect_result(WORLD_FAIL, "10.9.0.100 is not on server01");
+    fixture_run_until(&f, has_ssh_master, NULL);
 }
 
-static void comes_and_goes(const char *full, const char *there)
+static void check_add_and_delete(const char *full, const char *there)
 {
     char plain[64], wanted[160];
 
     snprintf(plain, sizeof plain, "%.*s", (int)strcspn(full, "/"), full);
-    ask_of(WORLD_ADDRESS_ADD, "va", full);
+    run_request(WORLD_ADDRESS_ADD, "va", full);
     snprintf(wanted, sizeof wanted, "%s is announced on va on server01", plain);
-    says(WORLD_OK, wanted);
-    ck_assert_ptr_nonnull(strstr(output("ip -o address show dev va"), there));
-    ck_assert_ptr_null(strstr(output("ip -o address show dev va to fd00:9::100"), "tentative"));
-    ask_of(WORLD_ADDRESS_ADD, "va", full); /* again */
-    says(WORLD_OK, wanted);
-    ask_of(WORLD_ADDRESS_PRESENT, "va", full);
+    expect_result(WORLD_OK, wanted);
+    ck_assert_ptr_nonnull(strstr(read_command_output("ip -o address show dev va"), there));
+    ck_assert_ptr_null(
+        strstr(read_command_output("ip -o address show dev va to fd00:9::100"), "tentative"));
+    run_request(WORLD_ADDRESS_ADD, "va", full); /* again */
+    expect_result(WORLD_OK, wanted);
+    run_request(WORLD_ADDRESS_PRESENT, "va", full);
     snprintf(wanted, sizeof wanted, "%s is on va on server01", plain);
-    says(WORLD_OK, wanted);
-    ask_of(WORLD_ADDRESS_DELETE, "va", full);
+    expect_result(WORLD_OK, wanted);
+    run_request(WORLD_ADDRESS_DELETE, "va", full);
     snprintf(wanted, sizeof wanted, "%s is not on server01", plain);
-    says(WORLD_OK, wanted);
-    ck_assert_ptr_null(strstr(output("ip -o address show dev va"), there));
-    ask_of(WORLD_ADDRESS_DELETE, "va", full);
-    says(WORLD_OK, wanted);
+    expect_result(WORLD_OK, wanted);
+    ck_assert_ptr_null(strstr(read_command_output("ip -o address show dev va"), there));
+    run_request(WORLD_ADDRESS_DELETE, "va", full);
+    expect_result(WORLD_OK, wanted);
 }
 
-FIXTURE(.set_up = up, .tear_down = down, .obstacle = sshd_missing)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .obstacle = sshd_skip_reason)
 
-TEST(an_address_comes_and_goes_and_each_may_be_asked_for_twice)
+TEST(add_and_delete_are_idempotent)
 {
     if (skipped) {
         return;
     }
-    comes_and_goes(FOUR, "inet " FOUR);
-    look_until_master();
-    comes_and_goes(FOUR, "inet " FOUR);
-    comes_and_goes(SIX, "inet6 " SIX);
+    check_add_and_delete(FOUR, "inet " FOUR);
+    wait_for_ssh_master();
+    check_add_and_delete(FOUR, "inet " FOUR);
+    check_add_and_delete(SIX, "inet6 " SIX);
 }
 
 TEST(an_address_is_found_and_removed_wherever_it_is)
@@ -131,37 +133,39 @@ TEST(an_address_is_found_and_removed_wherever_it_is)
     if (skipped) {
         return;
     }
-    output("ip address add 10.9.0.100/32 dev vb; ip address add 10.9.0.100/16 dev va; "
-           "ip address add 10.9.0.10/24 dev va");
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
+    read_command_output("ip address add 10.9.0.100/32 dev vb; ip address add 10.9.0.100/16 dev va; "
+                        "ip address add 10.9.0.10/24 dev va");
+    run_request(WORLD_ADDRESS_PRESENT, "va", FOUR);
     ck_assert_int_eq(a.outcome, WORLD_OK);
-    ask_of(WORLD_ADDRESS_DELETE, "va", FOUR);
-    says(WORLD_OK, "10.9.0.100 is not on server01");
-    ck_assert_ptr_null(strstr(output("ip -o address show"), "10.9.0.100"));
-    ck_assert_ptr_nonnull(strstr(output("ip -o address show"), "10.9.0.10/24"));
+    run_request(WORLD_ADDRESS_DELETE, "va", FOUR);
+    expect_result(WORLD_OK, "10.9.0.100 is not on server01");
+    ck_assert_ptr_null(strstr(read_command_output("ip -o address show"), "10.9.0.100"));
+    ck_assert_ptr_nonnull(strstr(read_command_output("ip -o address show"), "10.9.0.10/24"));
 }
 
-/* An ip that stays remembers the index of each name. */
+/* A long-running ip process would cache the index of each interface name. */
 TEST(an_interface_may_be_created_anew)
 {
     if (skipped) {
         return;
     }
-    comes_and_goes(FOUR, "inet " FOUR);
-    output("ip link del va && ip link add va type veth peer name vb && ip link set va up");
-    comes_and_goes(FOUR, "inet " FOUR);
+    check_add_and_delete(FOUR, "inet " FOUR);
+    read_command_output(
+        "ip link del va && ip link add va type veth peer name vb && ip link set va up");
+    check_add_and_delete(FOUR, "inet " FOUR);
 }
 
-TEST(what_ip_complains_of_is_said)
+TEST(error_from_ip_is_reported)
 {
     if (skipped) {
         return;
     }
-    ask_of(WORLD_ADDRESS_ADD, "nowhere0", FOUR);
-    says(WORLD_FAIL, "10.9.0.100 is not on nowhere0 on server01: Cannot find device \"nowhere0\"");
+    run_request(WORLD_ADDRESS_ADD, "nowhere0", FOUR);
+    expect_result(
+        WORLD_FAIL, "10.9.0.100 is not on nowhere0 on server01: Cannot find device \"nowhere0\"");
 }
 
-TEST_EACH(no_word_of_the_policy_becomes_a_command, 4)
+TEST_EACH(policy_arguments_cannot_inject_commands, 4)
 {
     static const char *const hostile[] = {
         "va; id", "va\nip link set va down", "", "a-very-long-name"};
@@ -169,100 +173,101 @@ TEST_EACH(no_word_of_the_policy_becomes_a_command, 4)
     if (skipped) {
         return;
     }
-    ask_of(WORLD_ADDRESS_ADD, hostile[_i], FOUR);
+    run_request(WORLD_ADDRESS_ADD, hostile[_i], FOUR);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "is not a valid interface name"));
-    ask_of(WORLD_ADDRESS_ADD, "va", "10.9.0.100/24 dev vb");
-    says(WORLD_UNKNOWN, "\"10.9.0.100/24 dev vb\" is not an address");
+    run_request(WORLD_ADDRESS_ADD, "va", "10.9.0.100/24 dev vb");
+    expect_result(WORLD_UNKNOWN, "\"10.9.0.100/24 dev vb\" is not an address");
 }
 
-TEST(a_node_that_is_gone_says_nothing_and_is_asked_again_later)
+TEST(unreachable_node_is_unknown_and_reconnects_later)
 {
     if (skipped) {
         return;
     }
-    look_until_master();
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
+    wait_for_ssh_master();
+    run_request(WORLD_ADDRESS_PRESENT, "va", FOUR);
     sshd_kill(&sshd);
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
+    run_request(WORLD_ADDRESS_PRESENT, "va", FOUR);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     sshd_begin(&sshd, "host");
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
-    says(WORLD_FAIL, "10.9.0.100 is not on server01");
+    run_request(WORLD_ADDRESS_PRESENT, "va", FOUR);
+    expect_result(WORLD_FAIL, "10.9.0.100 is not on server01");
 }
 
-TEST(a_node_that_hangs_in_mid_answer_is_given_up)
+TEST(request_to_a_hung_node_times_out)
 {
     struct world_request request = {.kind = WORLD_ADDRESS, .group = "mail", .timeout_ms = 1500};
 
     if (skipped) {
         return;
     }
-    look_until_master();
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
+    wait_for_ssh_master();
+    run_request(WORLD_ADDRESS_PRESENT, "va", FOUR);
     sshd_freeze(&sshd);
     request.u.address.op = WORLD_ADDRESS_PRESENT;
     request.u.address.node = "server01";
     request.u.address.interface = "va";
     request.u.address.address = FOUR;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     sshd_thaw(&sshd);
-    ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
-    says(WORLD_FAIL, "10.9.0.100 is not on server01");
+    run_request(WORLD_ADDRESS_PRESENT, "va", FOUR);
+    expect_result(WORLD_FAIL, "10.9.0.100 is not on server01");
 }
 
-/* Whoever says "not there" of one that is lets two servers serve. */
-TEST(an_address_that_is_there_is_seen_each_time)
+/* Reporting a present address as absent could cause a split brain. */
+TEST(present_address_is_always_found)
 {
     int i;
 
     if (skipped) {
         return;
     }
-    look_until_master();
-    ask_of(WORLD_ADDRESS_ADD, "va", FOUR);
-    for (i = 0; i < 500; i++) { /* while the table changes */
-        ask_of(i % 2 == 0 ? WORLD_ADDRESS_ADD : WORLD_ADDRESS_DELETE, "vb", "10.9.0.7/24");
-        ask_of(WORLD_ADDRESS_PRESENT, "va", FOUR);
+    wait_for_ssh_master();
+    run_request(WORLD_ADDRESS_ADD, "va", FOUR);
+    for (i = 0; i < 500; i++) { /* while the kernel's address table changes */
+        run_request(i % 2 == 0 ? WORLD_ADDRESS_ADD : WORLD_ADDRESS_DELETE, "vb", "10.9.0.7/24");
+        run_request(WORLD_ADDRESS_PRESENT, "va", FOUR);
         ck_assert_msg(a.outcome == WORLD_OK, "%d: %s", i, a.detail);
     }
 }
 
-/* Announcements only (RFC 5227, 2.3): the sender's and the target's address are the same. */
-static bool has_heard(void *arg)
+/* Returns true for an ARP announcement, whose sender and target addresses are equal (RFC 5227,
+ * 2.3). */
+static bool has_arp_announcement(void *arg)
 {
     unsigned char arp[64];
 
     return recv(*(int *)arg, arp, sizeof arp, 0) >= 28 && memcmp(arp + 14, arp + 24, 4) == 0;
 }
 
-TEST(neighbours_are_told)
+TEST(address_is_announced_by_arp)
 {
     struct sockaddr_ll vb = {.sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ARP)};
-    int ear;
+    int capture;
 
     if (skipped) {
         return;
     }
-    ear = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    capture = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     vb.sll_ifindex = (int)if_nametoindex("vb");
-    ck_assert_int_eq(bind(ear, (struct sockaddr *)&vb, sizeof vb), 0);
-    ask_of(WORLD_ADDRESS_ADD, "va", FOUR);
-    fixture_until(&f, has_heard, &ear);
-    fixture_until(&f, has_heard, &ear); /* the first may be lost */
-    ask_of(WORLD_ADDRESS_ANNOUNCE, "va", FOUR);
-    says(WORLD_OK, "10.9.0.100 is announced on va on server01");
-    close(ear);
+    ck_assert_int_eq(bind(capture, (struct sockaddr *)&vb, sizeof vb), 0);
+    run_request(WORLD_ADDRESS_ADD, "va", FOUR);
+    fixture_run_until(&f, has_arp_announcement, &capture);
+    fixture_run_until(&f, has_arp_announcement, &capture); /* the first may be lost */
+    run_request(WORLD_ADDRESS_ANNOUNCE, "va", FOUR);
+    expect_result(WORLD_OK, "10.9.0.100 is announced on va on server01");
+    close(capture);
 }
 
-/* A move would stand still for as long as neighbours are told. */
-TEST(nobody_waits_until_neighbours_have_been_told)
+/* Waiting for the announcements would delay every move. */
+TEST(add_does_not_wait_for_the_announcements)
 {
     if (skipped) {
         return;
     }
-    ask_of(WORLD_ADDRESS_ADD, "va", FOUR);
-    says(WORLD_OK, "10.9.0.100 is announced on va on server01");
-    ck_assert_str_ne(output("pgrep --ns $$ --nslist net -f '^baton-announce'"), "");
+    run_request(WORLD_ADDRESS_ADD, "va", FOUR);
+    expect_result(WORLD_OK, "10.9.0.100 is announced on va on server01");
+    ck_assert_str_ne(read_command_output("pgrep --ns $$ --nslist net -f '^baton-announce'"), "");
 }

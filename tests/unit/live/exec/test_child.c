@@ -20,52 +20,53 @@
 static struct fixture f;
 static struct answer a;
 
-static void up(void)
+static void set_up(void)
 {
-    fixture_up(&f);
+    fixture_set_up(&f);
 }
 
-static void up_with_runner(void)
+static void set_up_with_runner(void)
 {
-    fixture_up_with_runner(&f);
+    fixture_set_up_with_runner(&f);
 }
 
-static void down(void)
+static void tear_down(void)
 {
     answer_fini(&a);
-    fixture_down(&f);
+    fixture_tear_down(&f);
 }
 
-static void ask_argv(const char *const *argv, size_t output_max, int64_t timeout_ms)
+static void run_argv(const char *const *argv, size_t output_max, int64_t timeout_ms)
 {
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = timeout_ms};
 
     request.u.exec.argv = argv;
     request.u.exec.output_max = output_max;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
 }
 
-/* ---- What it says -------------------------------------------------------------------- */
+/* ---- Output -------------------------------------------------------------------------- */
 
-/* A test of programs that batond starts itself, and of those that the runner starts. */
+/* Defines a test that runs twice: batond starts the program itself, and the runner starts it. */
 #define TEST_BOTH(name)                                                                            \
     static void name(int _i);                                                                      \
-    FIXTURE(.set_up = up_with_runner, .tear_down = down)                                           \
+    FIXTURE(.set_up = set_up_with_runner, .tear_down = tear_down)                                  \
     TEST_AGAIN(name, 1)                                                                            \
-    FIXTURE(.set_up = up, .tear_down = down)                                                       \
+    FIXTURE(.set_up = set_up, .tear_down = tear_down)                                              \
     TEST(name)
 
-FIXTURE(.set_up = up, .tear_down = down)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST_BOTH(output_errors_and_exit_code_come_back)
 {
-    fixture_sh(&f, "echo out; echo first >&2; echo 'no such mailbox' >&2; exit 3", 10000, &a);
+    fixture_run_shell(
+        &f, "echo out; echo first >&2; echo 'no such mailbox' >&2; exit 3", 10000, &a);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
     ck_assert_int_eq(a.code, 3);
     ck_assert_str_eq(a.out, "out\n");
     ck_assert_str_eq(a.err, "first\nno such mailbox\n");
     ck_assert_str_eq(a.detail, "exit 3: no such mailbox");
-    ck_assert(!a.cut);
+    ck_assert(!a.truncated);
     ck_assert_int_gt(a.latency_us, 0);
 }
 
@@ -73,38 +74,38 @@ TEST_BOTH(output_up_to_the_limit_is_whole)
 {
     const char *argv[] = {"head", "-c", "1000", "/dev/zero", NULL};
 
-    ask_argv(argv, 1000, 10000);
+    run_argv(argv, 1000, 10000);
     ck_assert_uint_eq(a.out_len, 1000);
-    ck_assert(!a.cut);
+    ck_assert(!a.truncated);
 }
 
 TEST_BOTH(output_beyond_the_limit_is_thrown_away_and_marked)
 {
     const char *argv[] = {"head", "-c", "20000000", "/dev/zero", NULL};
 
-    ask_argv(argv, 1000, 20000);
+    run_argv(argv, 1000, 20000);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_uint_eq(a.out_len, 1000);
     ck_assert_uint_eq(a.err_len, 0);
-    ck_assert(a.cut);
+    ck_assert(a.truncated);
 }
 
-TEST(errors_have_the_same_limit_of_their_own)
+TEST(stderr_has_its_own_size_limit)
 {
-    fixture_sh(&f, "head -c 3000 /dev/zero; head -c 5000 /dev/zero >&2", 10000, &a);
+    fixture_run_shell(&f, "head -c 3000 /dev/zero; head -c 5000 /dev/zero >&2", 10000, &a);
     ck_assert_uint_eq(a.out_len, 3000);
     ck_assert_uint_eq(a.err_len, 4096);
-    ck_assert(a.cut);
+    ck_assert(a.truncated);
 }
 
-TEST(a_limit_of_nothing_keeps_nothing)
+TEST(limit_of_zero_keeps_no_output)
 {
     const char *argv[] = {"echo", "word", NULL};
 
-    ask_argv(argv, 0, 10000);
+    run_argv(argv, 0, 10000);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_uint_eq(a.out_len, 0);
-    ck_assert(a.cut);
+    ck_assert(a.truncated);
 }
 
 TEST_BOTH(a_flood_ends_at_the_deadline_and_others_are_served_meanwhile)
@@ -115,77 +116,77 @@ TEST_BOTH(a_flood_ends_at_the_deadline_and_others_are_served_meanwhile)
 
     flood.u.exec.argv = argv;
     flood.u.exec.output_max = 100;
-    world_start(f.world, &flood, answer_keep, &a);
-    fixture_sh(&f, "exit 0", 20000, &other);
+    world_start_io_request(f.world, &flood, answer_store, &a);
+    fixture_run_shell(&f, "exit 0", 20000, &other);
     ck_assert_int_eq(other.outcome, WORLD_OK);
     answer_fini(&other);
     fixture_wait(&f, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_uint_eq(a.out_len, 100);
-    ck_assert(a.cut);
+    ck_assert(a.truncated);
 }
 
-struct heard {
+struct streamed {
     size_t len;
     int pieces, before_it_ended;
     const struct answer *answer;
 };
 
-static void hear(void *arg, const char *out, size_t len)
+static void on_output_chunk(void *arg, const char *out, size_t len)
 {
-    struct heard *heard = arg;
+    struct streamed *streamed = arg;
 
     (void)out;
-    heard->len += len;
-    heard->pieces++;
-    heard->before_it_ended += heard->answer->count == 0;
+    streamed->len += len;
+    streamed->pieces++;
+    streamed->before_it_ended += streamed->answer->count == 0;
 }
 
-static bool has_heard(void *arg)
+static bool has_output(void *arg)
 {
-    return ((struct heard *)arg)->len > 0;
+    return ((struct streamed *)arg)->len > 0;
 }
 
-TEST_BOTH(output_is_heard_as_it_comes_and_none_of_the_errors)
+TEST_BOTH(stdout_is_streamed_and_stderr_is_not)
 {
     static const char script[] =
         "echo one; echo no >&2; until [ -e \"$0/go\" ]; do sleep 0.01; done; echo two";
     const char *argv[] = {"sh", "-c", script, f.dir, NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 20000};
-    struct heard heard = {.answer = &a};
+    struct streamed streamed = {.answer = &a};
 
     request.u.exec.argv = argv;
     request.u.exec.output_max = 100;
-    request.u.exec.heard = hear;
-    request.u.exec.heard_arg = &heard;
-    world_start(f.world, &request, answer_keep, &a);
-    fixture_until(&f, has_heard, &heard);
+    request.u.exec.on_output = on_output_chunk;
+    request.u.exec.output_arg = &streamed;
+    world_start_io_request(f.world, &request, answer_store, &a);
+    fixture_run_until(&f, has_output, &streamed);
     ck_assert_int_eq(a.count, 0);
-    fixture_file(&f, "go", 0600, "");
+    fixture_write_file(&f, "go", 0600, "");
     fixture_wait(&f, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_str_eq(a.out, "one\ntwo\n");
-    ck_assert_uint_eq(heard.len, 8);
-    ck_assert_int_eq(heard.pieces, heard.before_it_ended);
+    ck_assert_uint_eq(streamed.len, 8);
+    ck_assert_int_eq(streamed.pieces, streamed.before_it_ended);
 }
 
-TEST_BOTH(all_is_heard_also_what_is_not_kept)
+TEST_BOTH(output_beyond_the_limit_is_still_streamed)
 {
     const char *argv[] = {"head", "-c", "20000000", "/dev/zero", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 20000};
-    struct heard heard = {.answer = &a};
+    struct streamed streamed = {.answer = &a};
 
     request.u.exec.argv = argv;
     request.u.exec.output_max = 10;
-    request.u.exec.heard = hear;
-    request.u.exec.heard_arg = &heard;
-    fixture_ask(&f, &request, &a);
+    request.u.exec.on_output = on_output_chunk;
+    request.u.exec.output_arg = &streamed;
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_uint_eq(a.out_len, 10);
-    ck_assert_uint_eq(heard.len, 20000000);
+    ck_assert_uint_eq(streamed.len, 20000000);
 }
 
-/* ---- What it is told ----------------------------------------------------------------- */
+/* ---- Input and arguments ------------------------------------------------------------- */
 
 TEST_BOTH(a_megabyte_of_input_goes_in_and_comes_out_again)
 {
@@ -202,11 +203,11 @@ TEST_BOTH(a_megabyte_of_input_goes_in_and_comes_out_again)
     request.u.exec.output_max = len;
     request.u.exec.input = input;
     request.u.exec.input_len = len;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_uint_eq(a.out_len, len);
     ck_assert(memcmp(a.out, input, len) == 0);
-    ck_assert(!a.cut);
+    ck_assert(!a.truncated);
     free(input);
 }
 
@@ -221,20 +222,20 @@ TEST_BOTH(a_program_that_reads_no_input_does_no_harm)
     request.u.exec.argv = argv;
     request.u.exec.input = input;
     request.u.exec.input_len = len;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     free(input);
 }
 
-TEST_BOTH(words_go_to_the_program_as_they_are)
+TEST_BOTH(arguments_are_passed_verbatim)
 {
     const char *argv[] = {"printf", "%s|", "a b", "$(reboot)", "'\"", "*", "", ";\n", NULL};
 
-    ask_argv(argv, 1000, 10000);
+    run_argv(argv, 1000, 10000);
     ck_assert_str_eq(a.out, "a b|$(reboot)|'\"|*||;\n|");
 }
 
-/* ---- What it inherits ---------------------------------------------------------------- */
+/* ---- Inherited state ----------------------------------------------------------------- */
 
 TEST_BOTH(no_descriptor_leaks_into_a_child)
 {
@@ -243,7 +244,7 @@ TEST_BOTH(no_descriptor_leaks_into_a_child)
     int high = fcntl(fd, F_DUPFD, 300);
 
     ck_assert_int_eq(high, 300);
-    ask_argv(argv, 1000, 10000);
+    run_argv(argv, 1000, 10000);
     ck_assert_str_eq(a.out, "0\n1\n2\n3\n"); /* 3 is the folder that ls reads */
     close(high);
     close(fd);
@@ -261,7 +262,7 @@ TEST(a_daemon_started_without_stdin_and_stdout_can_run_programs)
     request.u.exec.input_len = 4;
     close(0);
     close(1);
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     dup2(in, 0);
     dup2(out, 1);
     close(in);
@@ -278,7 +279,7 @@ TEST_BOTH(the_environment_is_clean)
     ck_assert_ptr_nonnull(home);
     setenv("LD_PRELOAD_SECRET", "x", 1);
     unsetenv("TZ");
-    ask_argv(argv, 1000, 10000);
+    run_argv(argv, 1000, 10000);
     snprintf(
         wanted, sizeof wanted,
         "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n"
@@ -297,7 +298,7 @@ TEST_BOTH(signals_are_neither_blocked_nor_ignored_in_a_child)
     sigemptyset(&usr1);
     sigaddset(&usr1, SIGUSR1);
     sigprocmask(SIG_BLOCK, &usr1, NULL);
-    ask_argv(argv, 1000, 10000);
+    run_argv(argv, 1000, 10000);
     sigprocmask(SIG_UNBLOCK, &usr1, NULL);
     ck_assert_int_eq(strncmp(a.out, "0x\t", 3), 0);
     blocked = strtoull(a.out + 3, &next, 16);
@@ -309,34 +310,34 @@ TEST_BOTH(signals_are_neither_blocked_nor_ignored_in_a_child)
 
 TEST_BOTH(a_child_is_a_session_of_its_own_in_the_root_folder)
 {
-    fixture_sh(&f, "pwd; test $$ = $(ps -o sid= -p $$)", 10000, &a);
+    fixture_run_shell(&f, "pwd; test $$ = $(ps -o sid= -p $$)", 10000, &a);
     ck_assert_str_eq(a.out, "/\n");
     ck_assert_int_eq(a.code, 0);
 }
 
-/* ---- How it ends --------------------------------------------------------------------- */
+/* ---- Termination --------------------------------------------------------------------- */
 
 TEST(a_program_that_is_not_there_is_unknown)
 {
     const char *argv[] = {"/usr/bin/no-such-program", NULL};
     const char *elsewhere[] = {"/no/such/program", NULL};
 
-    ask_argv(argv, 100, 10000);
+    run_argv(argv, 100, 10000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "can't run /usr/bin/no-such-program: No such file or directory");
-    ask_argv(elsewhere, 1000, 10000);
+    run_argv(elsewhere, 1000, 10000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, 127);
 }
 
-TEST_BOTH(a_program_outside_the_system_is_run_with_its_words)
+TEST_BOTH(program_outside_system_directories_gets_its_arguments)
 {
     char path[128];
     const char *argv[] = {path, "a b", "'$x'", NULL};
 
-    fixture_file(&f, "my check", 0755, "#!/bin/sh\nprintf '%s|' \"$0\" \"$@\"\nexit 4\n");
+    fixture_write_file(&f, "my check", 0755, "#!/bin/sh\nprintf '%s|' \"$0\" \"$@\"\nexit 4\n");
     snprintf(path, sizeof path, "%s/my check", f.dir);
-    ask_argv(argv, 1000, 10000);
+    run_argv(argv, 1000, 10000);
     ck_assert_int_eq(a.code, 4);
     ck_assert_int_eq(strncmp(a.out, f.dir, strlen(f.dir)), 0);
     ck_assert_str_eq(a.out + strlen(f.dir), "/my check|a b|'$x'|");
@@ -344,33 +345,33 @@ TEST_BOTH(a_program_outside_the_system_is_run_with_its_words)
 
 TEST_BOTH(death_by_a_signal_is_unknown)
 {
-    fixture_sh(&f, "kill -SEGV $$", 10000, &a);
+    fixture_run_shell(&f, "kill -SEGV $$", 10000, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, -1);
     ck_assert_str_eq(a.detail, "killed by signal 11 (Segmentation fault)");
 }
 
-TEST(an_end_that_somebody_else_saw_is_unknown)
+TEST(child_reaped_elsewhere_is_unknown)
 {
     struct sigaction ignore = {.sa_handler = SIG_IGN}, before; /* the kernel reaps */
 
     sigaction(SIGCHLD, &ignore, &before);
-    fixture_sh(&f, "exit 1", 10000, &a);
+    fixture_run_shell(&f, "exit 1", 10000, &a);
     sigaction(SIGCHLD, &before, NULL);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_str_eq(a.detail, "its exit status is unknown");
+    ck_assert_str_eq(a.detail, "the program's exit status is unknown");
 }
 
-TEST_BOTH(a_program_is_asked_to_end_before_its_deadline)
+TEST_BOTH(program_gets_sigterm_before_its_deadline)
 {
-    fixture_sh(
+    fixture_run_shell(
         &f, "trap 'echo tidied; exit 0' TERM; echo began; while :; do sleep 0.05; done", 6000, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.out, "began\ntidied\n");
     ck_assert_str_eq(a.detail, "timed out after 6 s: the command was terminated");
 }
 
-static bool all_gone(void *arg)
+static bool are_all_processes_gone(void *arg)
 {
     char *at = arg, *next;
     long pid;
@@ -387,20 +388,21 @@ static bool all_gone(void *arg)
 
 TEST_BOTH(the_deadline_kills_the_whole_group)
 {
-    fixture_sh(
+    fixture_run_shell(
         &f,
         "trap '' TERM; (trap '' TERM; sleep 600 & echo $!; while :; do sleep 1; done) & echo $!; "
         "echo $$; while :; do sleep 1; done",
         3000, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "timed out after 3 s");
-    fixture_until(&f, all_gone, a.out);
+    fixture_run_until(&f, are_all_processes_gone, a.out);
 }
 
 static bool has_pids(void *arg)
 {
     (void)arg;
-    return strlen(fixture_text(&f, "pids")) > 0 && strchr(fixture_text(&f, "pids"), '.') != NULL;
+    return strlen(fixture_read_file(&f, "pids")) > 0 &&
+           strchr(fixture_read_file(&f, "pids"), '.') != NULL;
 }
 
 TEST_BOTH(a_cancel_kills_the_whole_group)
@@ -414,11 +416,11 @@ TEST_BOTH(a_cancel_kills_the_whole_group)
         script, sizeof script,
         "trap '' TERM HUP; sleep 600 & a=$!; sleep 601 & echo $$ $a $! . >%s/pids; wait", f.dir);
     request.u.exec.argv = argv;
-    id = world_start(f.world, &request, answer_keep, &a);
-    fixture_until(&f, has_pids, NULL);
-    snprintf(pids, sizeof pids, "%s", fixture_text(&f, "pids"));
-    world_cancel(f.world, id);
-    fixture_until(&f, all_gone, pids);
+    id = world_start_io_request(f.world, &request, answer_store, &a);
+    fixture_run_until(&f, has_pids, NULL);
+    snprintf(pids, sizeof pids, "%s", fixture_read_file(&f, "pids"));
+    world_cancel_io_request(f.world, id);
+    fixture_run_until(&f, are_all_processes_gone, pids);
     ck_assert_int_eq(a.count, 0);
 }
 
@@ -428,7 +430,7 @@ static bool has_no_child(void *arg)
     return waitid(P_ALL, 0, NULL, WEXITED | WNOHANG | WNOWAIT) != 0 && errno == ECHILD;
 }
 
-/* On one processor it has not even come to begin. */
+/* With a single CPU, the cancellation arrives before the child has run at all. */
 TEST_BOTH(a_step_that_is_cancelled_at_once_does_nothing_more)
 {
     const char *argv[] = {"/bin/sh", "-c", "sleep 600", NULL};
@@ -441,14 +443,15 @@ TEST_BOTH(a_step_that_is_cancelled_at_once_does_nothing_more)
     ck_assert_int_eq(sched_setaffinity(0, sizeof one, &one), 0);
     request.u.exec.argv = argv;
     for (i = 0; i < 50; i++) {
-        world_cancel(f.world, world_start(f.world, &request, answer_keep, &a));
+        world_cancel_io_request(
+            f.world, world_start_io_request(f.world, &request, answer_store, &a));
     }
-    fixture_until(&f, has_no_child, NULL);
+    fixture_run_until(&f, has_no_child, NULL);
     ck_assert_int_eq(a.count, 0);
 }
 
-/* What the command said is the number of a service that it has started. */
-static void ck_lives_on(void)
+/* Asserts that the process whose PID the command printed is still running, and kills it. */
+static void ck_service_survives(void)
 {
     long pid;
 
@@ -461,11 +464,11 @@ static void ck_lives_on(void)
 
 TEST_BOTH(a_service_that_was_started_lives_on_and_is_not_waited_for)
 {
-    fixture_sh(&f, "sleep 600 & echo $!", 600000, &a);
-    ck_lives_on();
+    fixture_run_shell(&f, "sleep 600 & echo $!", 600000, &a);
+    ck_service_survives();
 }
 
-/* What changes a node is made by a program that has a reaper. */
+/* Unlike other commands, a step that changes a node runs under a reaper process. */
 TEST(a_service_that_a_step_has_started_lives_on_too)
 {
     const char *argv[] = {"/bin/sh", "-c", "sleep 600 >/dev/null 2>&1 & echo $!", NULL};
@@ -473,11 +476,11 @@ TEST(a_service_that_a_step_has_started_lives_on_too)
 
     request.u.exec.argv = argv;
     request.u.exec.output_max = 100;
-    fixture_ask(&f, &request, &a);
-    ck_lives_on();
+    fixture_run_request(&f, &request, &a);
+    ck_service_survives();
 }
 
-/* Else a start would come to its end after another node has started. */
+/* Otherwise a start could complete after another node has started the service. */
 TEST(a_step_dies_with_the_daemon_that_began_it)
 {
     char script[256], pids[128];
@@ -491,16 +494,17 @@ TEST(a_step_dies_with_the_daemon_that_began_it)
         f.dir);
     daemon = fork();
     if (daemon == 0) {
-        if (spawn_pipes_make(&pipes, "/dev/null") && spawn_program(&program, &pipes, &step) == 0) {
+        if (spawn_pipes_create(&pipes, "/dev/null") &&
+            spawn_program(&program, &pipes, &step) == 0) {
             pause();
         }
         _exit(1);
     }
-    fixture_until(&f, has_pids, NULL);
-    snprintf(pids, sizeof pids, "%s", fixture_text(&f, "pids"));
+    fixture_run_until(&f, has_pids, NULL);
+    snprintf(pids, sizeof pids, "%s", fixture_read_file(&f, "pids"));
     kill(daemon, SIGKILL);
     waitpid(daemon, NULL, 0);
-    fixture_until(&f, all_gone, pids);
+    fixture_run_until(&f, are_all_processes_gone, pids);
 }
 
 static bool is_zero(void *arg)
@@ -516,7 +520,7 @@ static void count_down(void *arg, uint64_t request, const struct world_result *r
     --*(int *)arg;
 }
 
-TEST_BOTH(a_hundred_at_once_all_end_and_none_is_a_zombie)
+TEST_BOTH(hundred_concurrent_children_leave_no_zombie)
 {
     const char *argv[] = {"echo", "x", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 30000};
@@ -526,14 +530,14 @@ TEST_BOTH(a_hundred_at_once_all_end_and_none_is_a_zombie)
     request.u.exec.argv = argv;
     request.u.exec.output_max = 10;
     for (i = 0; i < 100; i++) {
-        world_start(f.world, &request, count_down, &waiting);
+        world_start_io_request(f.world, &request, count_down, &waiting);
     }
-    fixture_until(&f, is_zero, &waiting);
+    fixture_run_until(&f, is_zero, &waiting);
     ck_assert_int_ne(waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT), 0);
 }
 
-/* Use up all descriptors but `spare`. */
-static int take_descriptors(int *fds, int spare)
+/* Uses up all descriptors except `spare`. Returns the number stored in `fds`. */
+static int exhaust_descriptors(int *fds, int spare)
 {
     struct rlimit limit;
     int n = 0;
@@ -551,29 +555,29 @@ static int take_descriptors(int *fds, int spare)
     return n;
 }
 
-static void give_descriptors_back(const int *fds, int n)
+static void release_descriptors(const int *fds, int n)
 {
     while (n > 0) {
         close(fds[--n]);
     }
 }
 
-TEST(without_a_descriptor_left_it_is_unknown_and_works_again_later)
+TEST(descriptor_exhaustion_is_unknown_and_recovers)
 {
     int fds[DESCRIPTORS], n, spare;
 
     for (spare = 0; spare < 5; spare++) {
-        n = take_descriptors(fds, spare);
-        fixture_sh(&f, "exit 0", 10000, &a);
-        give_descriptors_back(fds, n);
+        n = exhaust_descriptors(fds, spare);
+        fixture_run_shell(&f, "exit 0", 10000, &a);
+        release_descriptors(fds, n);
         ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
         ck_assert_msg(strstr(a.detail, "Too many open files") != NULL, "%d: %s", spare, a.detail);
     }
-    fixture_sh(&f, "exit 0", 10000, &a);
+    fixture_run_shell(&f, "exit 0", 10000, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
 }
 
-TEST(without_a_pidfd_the_end_is_still_seen)
+TEST(exit_is_detected_without_a_pidfd)
 {
     const char *argv[] = {"echo", "seen", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 10000};
@@ -581,39 +585,39 @@ TEST(without_a_pidfd_the_end_is_still_seen)
 
     request.u.exec.argv = argv;
     request.u.exec.output_max = 10;
-    n = take_descriptors(fds, 5); /* two pipes and /dev/null, but not one more */
-    world_start(f.world, &request, answer_keep, &a);
-    give_descriptors_back(fds, n);
+    n = exhaust_descriptors(fds, 5); /* two pipes and /dev/null, but not one more */
+    world_start_io_request(f.world, &request, answer_store, &a);
+    release_descriptors(fds, n);
     fixture_wait(&f, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_str_eq(a.out, "seen\n");
 }
 
-TEST(a_program_that_does_not_read_is_told_only_so_much)
+TEST(pending_stdin_data_is_limited)
 {
     static char text[STREAMS_WAIT_MAX];
-    const struct child_setup setup = {.input = "a", .input_len = 1, .talks = true};
+    const struct child_setup setup = {.input = "a", .input_len = 1, .keep_stdin = true};
     struct streams streams;
     struct spawn_pipes pipes;
 
     streams_init(&streams, f.base, &setup);
-    ck_assert(spawn_pipes_make(&pipes, NULL));
-    ck_assert(streams_watch(&streams, &setup, &pipes));
-    ck_assert(streams_write(&streams, text, sizeof text - 1));
-    ck_assert(!streams_write(&streams, text, 1));
+    ck_assert(spawn_pipes_create(&pipes, NULL));
+    ck_assert(streams_register_pipe_events(&streams, &setup, &pipes));
+    ck_assert(streams_queue_stdin_data(&streams, text, sizeof text - 1));
+    ck_assert(!streams_queue_stdin_data(&streams, text, 1));
     streams_free(&streams);
     spawn_pipes_close(&pipes);
 }
 
 /* ---- By a runner ------------------------------------------------------------------------ */
 
-FIXTURE(.set_up = up_with_runner, .tear_down = down)
+FIXTURE(.set_up = set_up_with_runner, .tear_down = tear_down)
 
-TEST(what_the_runner_can_t_run_is_unknown)
+TEST(program_that_the_runner_cannot_start_is_unknown)
 {
     const char *argv[] = {"no-such-program", NULL};
 
-    ask_argv(argv, 1000, 10000);
+    run_argv(argv, 1000, 10000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "exit 127: can't run no-such-program: No such file or directory");
 }
@@ -625,20 +629,20 @@ TEST(a_command_that_is_too_long_for_the_runner_is_unknown)
 
     ck_assert_ptr_nonnull(text);
     memset(text, 'x', 199999);
-    ask_argv(argv, 1000, 10000);
+    run_argv(argv, 1000, 10000);
     free(text);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "can't run echo: the command is too long");
 }
 
-TEST(without_its_runner_nothing_is_run_and_it_is_said_what_to_do)
+TEST(dead_runner_is_reported_with_advice)
 {
-    fixture_sh(&f, "kill -KILL $PPID", 10000, &a);
+    fixture_run_shell(&f, "kill -KILL $PPID", 10000, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    ck_assert_str_eq(a.detail, "its exit status is unknown");
-    do { /* the kernel may close the way to the runner a little later than the way to the program */
-        fixture_sh(&f, "true", 10000, &a);
+    ck_assert_str_eq(a.detail, "the program's exit status is unknown");
+    do { /* the runner's socket may close a little later than the program's */
+        fixture_run_shell(&f, "true", 10000, &a);
         ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    } while (strcmp(a.detail, "its exit status is unknown") == 0);
+    } while (strcmp(a.detail, "the program's exit status is unknown") == 0);
     ck_assert_ptr_nonnull(strstr(a.detail, "has died: restart batond"));
 }

@@ -1,4 +1,5 @@
-/* The journal: what it keeps, what it remembers, and what it survives. */
+/* Tests the journal: stored records, state recovery, write ordering, and damaged or replaced
+ * files. */
 #include "engine/group/memory.h"
 #include "fixtures/journal_fixture.h"
 #include "live/journal/directory.h"
@@ -32,12 +33,12 @@ static void teardown(void)
 static const struct site nodes = {
     .group = "mail", .n_nodes = 2, .node = {{.name = "server01"}, {.name = "server02"}}};
 
-static enum baton_err recall(struct group_memory *memory, struct baton_error *error)
+static enum baton_err recall_state(struct group_memory *memory, struct baton_error *error)
 {
-    return journal_recall(bench.journal, &nodes, memory, error);
+    return journal_load_group_state(bench.journal, &nodes, memory, error);
 }
 
-/* ---- What it keeps ---- */
+/* ---- Stored records ---- */
 
 FIXTURE(.set_up = setup, .tear_down = teardown)
 
@@ -48,12 +49,12 @@ TEST(a_record_is_kept_with_names_not_numbers)
     char *text;
 
     bench_open(&bench);
-    r[0] = bench_record(&bench, GROUP_REC_MOVE_BEGIN);
+    r[0] = bench_new_record(&bench, GROUP_REC_MOVE_BEGIN);
     r[0].move_id = 7;
     r[0].move_kind = GROUP_MOVE_FAILOVER;
     r[0].node = r[0].to = 1;
     r[0].from = 0;
-    r[1] = bench_record(&bench, GROUP_REC_STEP_END);
+    r[1] = bench_new_record(&bench, GROUP_REC_STEP_END);
     r[1].move_id = 7;
     r[1].node = 0;
     r[1].step = 2;
@@ -61,27 +62,28 @@ TEST(a_record_is_kept_with_names_not_numbers)
     r[1].outcome = GROUP_FAIL;
     snprintf(r[1].name, sizeof r[1].name, "stop smtp");
     snprintf(r[1].text, sizeof r[1].text, "no answer within 3 s");
-    r[2] = bench_record(&bench, GROUP_REC_TRANSITION);
+    r[2] = bench_new_record(&bench, GROUP_REC_TRANSITION);
     r[2].node = 1;
     r[2].from = FSM_STANDBY;
     r[2].to = FSM_FAILING_OVER;
     r[2].row = 20;
     ck_assert_int_eq(bench_write(&bench, r, 3), BATON_OK);
-    rows = bench_history(&bench, &(struct journal_query){.group = "mail"});
+    rows = bench_query_history(&bench, &(struct journal_query){.group = "mail"});
     ck_assert_int_eq(json_array_size(rows), 3);
     text = json_dumps(json_array_get(rows, 0), 0);
     ck_assert_str_eq(
         text, "{\"id\": 1, \"time\": \"2026-11-24T12:00:00.250Z\", \"wall_ms\": 1795521600250, "
-              "\"group\": \"mail\", \"kind\": \"plan-begin\", \"epoch\": 0, \"plan\": 7, "
-              "\"plan_kind\": \"failover\", \"node\": \"server02\", \"from\": \"server01\", "
+              "\"group\": \"mail\", \"kind\": \"move-begin\", \"epoch\": 0, \"move_id\": 7, "
+              "\"move_kind\": \"failover\", \"node\": \"server02\", \"from\": \"server01\", "
               "\"to\": \"server02\"}");
     free(text);
     text = json_dumps(json_array_get(rows, 1), 0);
     ck_assert_str_eq(
-        text, "{\"id\": 2, \"time\": \"2026-11-24T12:00:00.250Z\", \"wall_ms\": 1795521600250, "
-              "\"group\": \"mail\", \"kind\": \"step-end\", \"epoch\": 0, \"plan\": 7, \"node\": "
-              "\"server01\", \"step\": 2, \"attempt\": 1, \"name\": \"stop smtp\", \"outcome\": "
-              "\"fail\", \"text\": \"no answer within 3 s\"}");
+        text,
+        "{\"id\": 2, \"time\": \"2026-11-24T12:00:00.250Z\", \"wall_ms\": 1795521600250, "
+        "\"group\": \"mail\", \"kind\": \"step-end\", \"epoch\": 0, \"move_id\": 7, \"node\": "
+        "\"server01\", \"step\": 2, \"attempt\": 1, \"name\": \"stop smtp\", \"outcome\": "
+        "\"fail\", \"text\": \"no answer within 3 s\"}");
     free(text);
     text = json_dumps(json_array_get(rows, 2), 0);
     ck_assert_str_eq(
@@ -92,7 +94,7 @@ TEST(a_record_is_kept_with_names_not_numbers)
     json_decref(rows);
 }
 
-TEST(a_text_that_was_cut_within_a_letter_is_told_up_to_there)
+TEST(text_cut_inside_a_utf8_character_is_trimmed)
 {
     struct group_record r;
     const char *text;
@@ -100,70 +102,70 @@ TEST(a_text_that_was_cut_within_a_letter_is_told_up_to_there)
     size_t i;
 
     bench_open(&bench);
-    r = bench_record(&bench, GROUP_REC_PAUSE);
+    r = bench_new_record(&bench, GROUP_REC_PAUSE);
     for (i = 0; i + 1 < sizeof r.text; i++) { /* an odd number of bytes */
         r.text[i] = "\xD0\x96"[i % 2];
     }
     r.text[i] = '\0';
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    rows = bench_history(&bench, &(struct journal_query){0});
+    rows = bench_query_history(&bench, &(struct journal_query){0});
     text = json_string_value(json_object_get(json_array_get(rows, 0), "text"));
     ck_assert_uint_eq(strlen(text), sizeof r.text - 2);
     ck_assert_int_eq(memcmp(text, r.text, sizeof r.text - 2), 0);
     json_decref(rows);
 }
 
-TEST(history_is_chosen_by_group_time_id_and_number)
+TEST(history_is_filtered_by_group_time_id_and_limit)
 {
     json_t *rows;
     int i;
 
     bench_open(&bench);
     for (i = 0; i < 10; i++) {
-        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+        struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
 
         bench.wall_ms = BENCH_WALL_MS + i * 1000;
         ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
     }
-    rows = bench_history(&bench, &(struct journal_query){.group = "web"});
+    rows = bench_query_history(&bench, &(struct journal_query){.group = "web"});
     ck_assert_int_eq(json_array_size(rows), 0);
     json_decref(rows);
-    rows = bench_history(&bench, &(struct journal_query){.limit = 3});
-    ck_assert_str_eq(bench_ids(rows), "8 9 10");
-    rows = bench_history(&bench, &(struct journal_query){.after_id = 7});
-    ck_assert_str_eq(bench_ids(rows), "8 9 10");
-    rows = bench_history(
+    rows = bench_query_history(&bench, &(struct journal_query){.limit = 3});
+    ck_assert_str_eq(bench_format_ids(rows), "8 9 10");
+    rows = bench_query_history(&bench, &(struct journal_query){.after_id = 7});
+    ck_assert_str_eq(bench_format_ids(rows), "8 9 10");
+    rows = bench_query_history(
         &bench, &(struct journal_query){.since_ms = BENCH_WALL_MS + 2000,
                                         .until_ms = BENCH_WALL_MS + 4000});
-    ck_assert_str_eq(bench_ids(rows), "3 4 5");
+    ck_assert_str_eq(bench_format_ids(rows), "3 4 5");
 }
 
 TEST(observations_are_merged_in_the_order_they_were_made)
 {
-    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
     json_t *rows, *row;
 
     bench_open(&bench);
-    journal_observe(
+    journal_queue_probe_result(
         bench.journal, "mail", "server01", "smtp", GROUP_FAIL, 1500, "refused", 1, BENCH_WALL_MS);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    journal_observe(
+    journal_queue_probe_result(
         bench.journal, "mail", "server02", "smtp", GROUP_OK, 900, "220 hello", 2, BENCH_WALL_MS);
-    rows = bench_history(&bench, &(struct journal_query){.observations = true});
+    rows = bench_query_history(&bench, &(struct journal_query){.observations = true});
     ck_assert_int_eq(json_array_size(rows), 3);
     row = json_array_get(rows, 0);
     ck_assert_str_eq(json_string_value(json_object_get(row, "kind")), "observation");
     ck_assert_str_eq(json_string_value(json_object_get(row, "name")), "smtp");
     ck_assert_str_eq(json_string_value(json_object_get(row, "outcome")), "fail");
     ck_assert_int_eq(json_integer_value(json_object_get(row, "latency_us")), 1500);
-    ck_assert_str_eq(bench_ids(rows), "1 2 3");
-    rows = bench_history(&bench, &(struct journal_query){0});
-    ck_assert_str_eq(bench_ids(rows), "2");
+    ck_assert_str_eq(bench_format_ids(rows), "1 2 3");
+    rows = bench_query_history(&bench, &(struct journal_query){0});
+    ck_assert_str_eq(bench_format_ids(rows), "2");
 }
 
-TEST(old_observations_go_records_stay)
+TEST(old_observations_expire_and_records_stay)
 {
-    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
     json_t *rows;
     int i, left = 0;
 
@@ -172,16 +174,17 @@ TEST(old_observations_go_records_stay)
     bench_open(&bench);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
     for (i = 0; i < 900; i++) {
-        journal_observe(
+        journal_queue_probe_result(
             bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i,
             BENCH_WALL_MS - 7200 * 1000);
     }
-    bench_reopen(&bench); /* which is when it looks for old ones at once */
-    journal_observe(bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i, BENCH_WALL_MS);
-    journal_observe(
+    bench_reopen(&bench); /* opening triggers expiry at once */
+    journal_queue_probe_result(
+        bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i, BENCH_WALL_MS);
+    journal_queue_probe_result(
         bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", i + 7200 * 1000, BENCH_WALL_MS);
-    for (i = 0; i < 1000 && left != 2; i++) { /* each query lets one more slice go */
-        rows = bench_history(&bench, &(struct journal_query){.observations = true});
+    for (i = 0; i < 1000 && left != 2; i++) { /* each query lets one more batch expire */
+        rows = bench_query_history(&bench, &(struct journal_query){.observations = true});
         left = (int)json_array_size(rows);
         json_decref(rows);
     }
@@ -199,16 +202,17 @@ TEST(the_file_stops_growing_when_observations_expire)
     for (int hour = 0; hour < 8; hour++) {
         int left = INT_MAX;
 
-        bench_open(&bench); /* which is when it looks for old ones at once */
+        bench_open(&bench); /* opening triggers expiry at once */
         for (int i = 0; i < 400; i++) {
             int64_t at_ms = hour * INT64_C(3600000) + i * INT64_C(9000);
 
-            journal_observe(
+            journal_queue_probe_result(
                 bench.journal, "mail", "server01", "smtp", GROUP_OK, 1,
                 "220 mail.example.org ESMTP", at_ms, BENCH_WALL_MS + at_ms);
         }
-        for (int i = 0; i < 1000 && left > 402; i++) { /* each query lets one more slice go */
-            json_t *rows = bench_history(&bench, &(struct journal_query){.observations = true});
+        for (int i = 0; i < 1000 && left > 402; i++) { /* each query lets one more batch expire */
+            json_t *rows =
+                bench_query_history(&bench, &(struct journal_query){.observations = true});
 
             left = (int)json_array_size(rows);
             json_decref(rows);
@@ -227,7 +231,7 @@ TEST_EACH(only_time_in_which_batond_ran_makes_observations_old, 4)
     static const int64_t minute = 60000, day = 24 * 60 * minute;
     static const struct {
         const char *name;
-        int64_t wrong_ms[4]; /* what the clock shows, less what is right */
+        int64_t wrong_ms[4]; /* error of the wall clock */
     } clocks[] = {
         {"a year ahead for a moment", {0, 0, 0, 365 * day}},
         {"a year ahead at the start", {0, 0, 365 * day, 0}},
@@ -244,17 +248,17 @@ TEST_EACH(only_time_in_which_batond_ran_makes_observations_old, 4)
         if (i == 2) {
             bench_reopen(&bench);
         }
-        journal_observe(
+        journal_queue_probe_result(
             bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", boot_ms[i],
             BENCH_WALL_MS + i * 20 * minute + clocks[_i].wrong_ms[i]);
     }
     for (i = 0; i < 1000 && left == 4; i++) {
         json_decref(rows);
-        rows = bench_history(&bench, &(struct journal_query){.observations = true});
+        rows = bench_query_history(&bench, &(struct journal_query){.observations = true});
         left = (int)json_array_size(rows);
     }
     ck_assert_msg(left == 3, "the clock was %s: %d are left", clocks[_i].name, left);
-    ck_assert_str_eq(bench_ids(rows), "2 3 4");
+    ck_assert_str_eq(bench_format_ids(rows), "2 3 4");
 }
 
 static void run_sql(const char *sql)
@@ -266,31 +270,33 @@ static void run_sql(const char *sql)
     sqlite3_close(db);
 }
 
-/* ---- What it remembers ---- */
+/* ---- State recovery ---- */
 
-static struct group_record plan_record(
-    enum group_record_kind kind, int64_t id, enum group_move_kind plan, int64_t epoch, int node)
+static struct group_record make_move_record(
+    enum group_record_kind kind, int64_t id, enum group_move_kind move_kind, int64_t epoch,
+    int node)
 {
-    struct group_record r = bench_record(&bench, kind);
+    struct group_record r = bench_new_record(&bench, kind);
 
     r.move_id = id;
-    r.move_kind = (int)plan;
+    r.move_kind = (int)move_kind;
     r.epoch = epoch;
     r.node = r.to = node;
     return r;
 }
 
-static void tell(const struct group_record *r)
+static void write_record(const struct group_record *r)
 {
     ck_assert_int_eq(bench_write(&bench, r, 1), BATON_OK);
 }
 
-static void tell_plan(
-    enum group_record_kind kind, int64_t id, enum group_move_kind plan, int64_t epoch, int node)
+static void write_move_record(
+    enum group_record_kind kind, int64_t id, enum group_move_kind move_kind, int64_t epoch,
+    int node)
 {
-    struct group_record r = plan_record(kind, id, plan, epoch, node);
+    struct group_record r = make_move_record(kind, id, move_kind, epoch, node);
 
-    tell(&r);
+    write_record(&r);
 }
 
 TEST(a_new_journal_remembers_nothing)
@@ -298,7 +304,7 @@ TEST(a_new_journal_remembers_nothing)
     struct group_memory m = {0};
 
     bench_open(&bench);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert(m.seq_max == 0 && !m.paused && m.open.kind == GROUP_MOVE_NONE);
     ck_assert_int_eq(m.owner, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 0);
@@ -310,44 +316,45 @@ TEST(the_last_grant_names_owner_and_epoch)
     struct group_memory m = {0};
 
     bench_open(&bench);
-    tell_plan(GROUP_REC_GRANT, 1, GROUP_MOVE_START, 1, 0);
-    tell_plan(GROUP_REC_GRANT, 2, GROUP_MOVE_FAILOVER, 2, 1);
+    write_move_record(GROUP_REC_GRANT, 1, GROUP_MOVE_START, 1, 0);
+    write_move_record(GROUP_REC_GRANT, 2, GROUP_MOVE_FAILOVER, 2, 1);
     bench_reopen(&bench);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert_int_eq(m.owner, 1);
     ck_assert_int_eq(m.epoch, 2);
     ck_assert_int_eq(m.seq_max, 2);
     ck_assert_int_eq(m.move_id_max, 2);
-    tell_plan(GROUP_REC_RELEASE, 2, GROUP_MOVE_NONE, 2, 1);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    write_move_record(GROUP_REC_RELEASE, 2, GROUP_MOVE_NONE, 2, 1);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert_int_eq(m.owner, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 2);
 }
 
-TEST(an_interrupted_handover_is_remembered_with_its_grant)
+TEST(an_interrupted_move_is_remembered_with_its_grant)
 {
     struct group_memory m = {0};
 
     bench_open(&bench);
-    tell_plan(GROUP_REC_MOVE_BEGIN, 1, GROUP_MOVE_FAILBACK, 0, 0);
-    tell_plan(GROUP_REC_MOVE_END, 1, GROUP_MOVE_FAILBACK, 1, 0);
-    tell_plan(GROUP_REC_MOVE_BEGIN, 2, GROUP_MOVE_REMEDIATION, 1, 0);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    write_move_record(GROUP_REC_MOVE_BEGIN, 1, GROUP_MOVE_FAILBACK, 0, 0);
+    write_move_record(GROUP_REC_MOVE_END, 1, GROUP_MOVE_FAILBACK, 1, 0);
+    write_move_record(GROUP_REC_MOVE_BEGIN, 2, GROUP_MOVE_REMEDIATION, 1, 0);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert_msg(
-        m.open.kind == GROUP_MOVE_NONE, "a plan that ended, or a remediation, is no open handover");
-    tell_plan(GROUP_REC_MOVE_BEGIN, 3, GROUP_MOVE_FAILOVER, 1, 1);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+        m.open.kind == GROUP_MOVE_NONE,
+        "a finished move or a remediation must not be an open move");
+    write_move_record(GROUP_REC_MOVE_BEGIN, 3, GROUP_MOVE_FAILOVER, 1, 1);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert(m.open.kind != GROUP_MOVE_NONE && m.owner == GROUP_NOBODY);
     ck_assert_int_eq(m.open.id, 3);
     ck_assert_int_eq(m.open.kind, GROUP_MOVE_FAILOVER);
     ck_assert_int_eq(m.open.target, 1);
-    tell_plan(GROUP_REC_GRANT, 3, GROUP_MOVE_FAILOVER, 2, 1);
+    write_move_record(GROUP_REC_GRANT, 3, GROUP_MOVE_FAILOVER, 2, 1);
     bench_reopen(&bench);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert(m.open.kind != GROUP_MOVE_NONE && m.epoch == 2);
     ck_assert_int_eq(m.owner, 1);
-    tell_plan(GROUP_REC_MOVE_END, 3, GROUP_MOVE_FAILOVER, 2, 1);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    write_move_record(GROUP_REC_MOVE_END, 3, GROUP_MOVE_FAILOVER, 2, 1);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert(m.open.kind == GROUP_MOVE_NONE);
 }
 
@@ -357,16 +364,16 @@ TEST(a_pause_outlives_a_restart)
     struct group_record r;
 
     bench_open(&bench);
-    r = bench_record(&bench, GROUP_REC_PAUSE);
+    r = bench_new_record(&bench, GROUP_REC_PAUSE);
     snprintf(r.text, sizeof r.text, "pause by root: new disks");
-    tell(&r);
+    write_record(&r);
     bench_reopen(&bench);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert(m.paused);
     ck_assert_str_eq(m.paused_why, "pause by root: new disks");
-    r = bench_record(&bench, GROUP_REC_RESUME);
-    tell(&r);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    r = bench_new_record(&bench, GROUP_REC_RESUME);
+    write_record(&r);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert(!m.paused);
 }
 
@@ -378,28 +385,28 @@ TEST(unplanned_moves_are_remembered_with_their_times)
 
     bench_open(&bench);
     bench.wall_ms = BENCH_WALL_MS - 25 * hour;
-    tell_plan(GROUP_REC_GRANT, 1, GROUP_MOVE_FAILOVER, 0, 0);
+    write_move_record(GROUP_REC_GRANT, 1, GROUP_MOVE_FAILOVER, 0, 0);
     bench.wall_ms = BENCH_WALL_MS - 23 * hour;
-    tell_plan(GROUP_REC_GRANT, 2, GROUP_MOVE_FAILOVER, 0, 0);
+    write_move_record(GROUP_REC_GRANT, 2, GROUP_MOVE_FAILOVER, 0, 0);
     bench.wall_ms = BENCH_WALL_MS - 2 * hour;
-    tell_plan(GROUP_REC_GRANT, 3, GROUP_MOVE_FAILBACK, 0, 0);
+    write_move_record(GROUP_REC_GRANT, 3, GROUP_MOVE_FAILBACK, 0, 0);
     bench.wall_ms = BENCH_WALL_MS - hour;
-    tell_plan(GROUP_REC_GRANT, 4, GROUP_MOVE_FAILOVER, 0, 0);
+    write_move_record(GROUP_REC_GRANT, 4, GROUP_MOVE_FAILOVER, 0, 0);
     bench.wall_ms = BENCH_WALL_MS + hour;
-    tell_plan(GROUP_REC_GRANT, 5, GROUP_MOVE_FAILOVER, 0, 0);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    write_move_record(GROUP_REC_GRANT, 5, GROUP_MOVE_FAILOVER, 0, 0);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert_int_eq(m.n_moves, 4);
     ck_assert_int_eq(m.move_wall_ms[1], BENCH_WALL_MS - 23 * hour);
     ck_assert_int_eq(m.move_wall_ms[2], BENCH_WALL_MS - hour);
 
-    r = bench_record(&bench, GROUP_REC_NOTE); /* an operator allowed more */
+    r = bench_new_record(&bench, GROUP_REC_NOTE); /* an operator allowed more */
     snprintf(r.name, sizeof r.name, GROUP_NOTE_MOVES);
-    tell(&r);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    write_record(&r);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert_int_eq(m.n_moves, 0);
 }
 
-TEST(a_owner_that_is_configured_no_more_is_named)
+TEST(owner_missing_from_the_configuration_is_reported)
 {
     static const struct site others = {
         .group = "mail", .n_nodes = 2, .node = {{.name = "server02"}, {.name = "server03"}}};
@@ -407,15 +414,15 @@ TEST(a_owner_that_is_configured_no_more_is_named)
     struct baton_error error;
 
     bench_open(&bench);
-    tell_plan(GROUP_REC_GRANT, 1, GROUP_MOVE_START, 5, 0);
-    ck_assert_int_eq(journal_recall(bench.journal, &others, &m, &error), BATON_INVALID);
+    write_move_record(GROUP_REC_GRANT, 1, GROUP_MOVE_START, 5, 0);
+    ck_assert_int_eq(journal_load_group_state(bench.journal, &others, &m, &error), BATON_INVALID);
     ck_assert_int_eq(m.owner, GROUP_NOBODY);
     ck_assert_int_eq(m.epoch, 5);
     ck_assert_ptr_nonnull(strstr(error.text, "server01"));
 }
 
-/* Records as a group might write them, in no sensible order. */
-static struct group_record any_record(uint64_t *random, int64_t *move_id)
+/* Returns a random record, like those a group writes but in no meaningful order. */
+static struct group_record make_random_record(uint64_t *random, int64_t *move_id)
 {
     static const enum group_record_kind kinds[] = {
         GROUP_REC_MOVE_BEGIN, GROUP_REC_MOVE_END, GROUP_REC_MOVE_END, GROUP_REC_GRANT,
@@ -426,7 +433,7 @@ static struct group_record any_record(uint64_t *random, int64_t *move_id)
     struct group_record r;
 
     *random = *random * 6364136223846793005u + 1442695040888963407u;
-    r = bench_record(&bench, kinds[(*random >> 33) % (sizeof kinds / sizeof kinds[0])]);
+    r = bench_new_record(&bench, kinds[(*random >> 33) % (sizeof kinds / sizeof kinds[0])]);
     r.node = (int)(*random >> 40) % 2;
     r.epoch = (int64_t)(*random >> 44) % 50;
     r.move_kind = GROUP_MOVE_FAILOVER + (int)(*random >> 50) % 7;
@@ -436,7 +443,7 @@ static struct group_record any_record(uint64_t *random, int64_t *move_id)
         snprintf(
             r.text, sizeof r.text, "%s",
             (*random >> 47) % 3 == 0 ? "failover by root: a test" : "unhealthy for 6 s");
-    } else if ((*random >> 54) % 4 > 0) { /* else it belongs to none */
+    } else if ((*random >> 54) % 4 > 0) { /* otherwise the record has no move */
         r.move_id = *move_id - (int64_t)(*random >> 56) % 3;
     }
     r.move_id = r.move_id < 0 ? 0 : r.move_id;
@@ -465,7 +472,7 @@ static struct group_record any_record(uint64_t *random, int64_t *move_id)
     if (r.kind == GROUP_REC_DRILL) {
         snprintf(
             r.name, sizeof r.name, "%s",
-            group_drill_name((enum group_drill)((*random >> 46) % (GROUP_DRILL_FAILED + 1))));
+            group_drill_phase_name((enum group_drill)((*random >> 46) % (GROUP_DRILL_FAILED + 1))));
         r.value[0] = (int64_t)(*random >> 30);
         r.value[1] = (*random >> 58) % 2 == 0 ? -1 : 80;
     }
@@ -477,7 +484,7 @@ static struct group_record any_record(uint64_t *random, int64_t *move_id)
     return r;
 }
 
-TEST_EACH(the_fold_of_the_same_records_remembers_the_same, 4)
+TEST_EACH(recall_equals_applying_the_records_in_memory, 4)
 {
     struct group_memory folded, recalled;
     uint64_t random = (uint64_t)_i + 1;
@@ -485,14 +492,14 @@ TEST_EACH(the_fold_of_the_same_records_remembers_the_same, 4)
 
     bench_open(&bench);
     bench.wall_ms = BENCH_WALL_MS - 40 * 3600 * INT64_C(1000);
-    group_memory_init(&folded);
+    group_memory_init_empty(&folded);
     for (int i = 0; i < 120; i++) {
-        struct group_record r = any_record(&random, &move_id);
+        struct group_record r = make_random_record(&random, &move_id);
 
         ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-        group_memory_take(&folded, &r, bench.wall_ms);
-        group_memory_take(&folded, &r, bench.wall_ms + 1); /* given again */
-        ck_assert_int_eq(recall(&recalled, NULL), BATON_OK);
+        group_memory_replay_journal_record(&folded, &r, bench.wall_ms);
+        group_memory_replay_journal_record(&folded, &r, bench.wall_ms + 1); /* a duplicate */
+        ck_assert_int_eq(recall_state(&recalled, NULL), BATON_OK);
         ck_assert(
             folded.open.kind == recalled.open.kind && folded.open.id == recalled.open.id &&
             folded.open.target == recalled.open.target &&
@@ -504,7 +511,7 @@ TEST_EACH(the_fold_of_the_same_records_remembers_the_same, 4)
     }
 }
 
-/* ---- How it writes ---- */
+/* ---- Writing ---- */
 
 TEST(completions_come_in_the_order_of_the_calls)
 {
@@ -512,9 +519,9 @@ TEST(completions_come_in_the_order_of_the_calls)
 
     bench_open(&bench);
     for (i = 0; i < 50; i++) {
-        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+        struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
 
-        bench_give(&bench, &r, 1);
+        bench_submit(&bench, &r, 1);
     }
     bench_wait(&bench, 50);
     for (i = 0; i < 50; i++) {
@@ -522,9 +529,9 @@ TEST(completions_come_in_the_order_of_the_calls)
     }
 }
 
-TEST(records_given_again_are_fine_others_of_their_number_are_not)
+TEST(duplicate_record_is_accepted_and_conflicting_one_refused)
 {
-    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
     json_t *rows;
 
     bench_open(&bench);
@@ -534,7 +541,7 @@ TEST(records_given_again_are_fine_others_of_their_number_are_not)
     snprintf(r.text, sizeof r.text, "something else");
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_BUG);
     ck_assert_ptr_nonnull(strstr(bench.failed.text, "number 1"));
-    rows = bench_history(&bench, &(struct journal_query){0});
+    rows = bench_query_history(&bench, &(struct journal_query){0});
     ck_assert_int_eq(json_array_size(rows), 1);
     json_decref(rows);
 }
@@ -545,18 +552,18 @@ TEST(all_records_of_a_call_are_written_or_none)
     json_t *rows;
 
     bench_open(&bench);
-    r[0] = bench_record(&bench, GROUP_REC_NOTE);
+    r[0] = bench_new_record(&bench, GROUP_REC_NOTE);
     ck_assert_int_eq(bench_write(&bench, r, 1), BATON_OK);
     r[1] = r[0];
-    r[0] = bench_record(&bench, GROUP_REC_NOTE);
+    r[0] = bench_new_record(&bench, GROUP_REC_NOTE);
     r[1].epoch = 99; /* clashes with the first */
     ck_assert_int_eq(bench_write(&bench, r, 2), BATON_BUG);
-    rows = bench_history(&bench, &(struct journal_query){0});
+    rows = bench_query_history(&bench, &(struct journal_query){0});
     ck_assert_int_eq(json_array_size(rows), 1);
     json_decref(rows);
 }
 
-static void give_one_more(void *arg, int64_t seq, const struct baton_error *failed)
+static void submit_one_more_record(void *arg, int64_t seq, const struct baton_error *failed)
 {
     struct bench *b = arg;
     struct group_record r;
@@ -564,12 +571,12 @@ static void give_one_more(void *arg, int64_t seq, const struct baton_error *fail
     ck_assert_ptr_null(failed);
     b->acked[b->n_acked++] = seq;
     if (seq == 20) {
-        r = bench_record(b, GROUP_REC_NOTE);
-        bench_give(b, &r, 1);
+        r = bench_new_record(b, GROUP_REC_NOTE);
+        bench_submit(b, &r, 1);
     }
 }
 
-TEST(closing_finishes_what_was_given)
+TEST(closing_completes_pending_writes)
 {
     struct group_memory m = {0};
     json_t *rows;
@@ -577,19 +584,21 @@ TEST(closing_finishes_what_was_given)
 
     bench_open(&bench);
     for (i = 0; i < 20; i++) {
-        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+        struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
 
-        journal_record(
-            bench.journal, "mail", &bench.group, &r, 1, 0, BENCH_WALL_MS, give_one_more, &bench);
+        journal_queue_record_write(
+            bench.journal, "mail", &bench.group, &r, 1, 0, BENCH_WALL_MS, submit_one_more_record,
+            &bench);
     }
-    journal_observe(bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", 1, BENCH_WALL_MS);
+    journal_queue_probe_result(
+        bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", 1, BENCH_WALL_MS);
     journal_close(bench.journal);
     bench.journal = NULL;
     ck_assert_int_eq(bench.n_acked, 21);
     bench_open(&bench);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert_int_eq(m.seq_max, 21);
-    rows = bench_history(&bench, &(struct journal_query){.observations = true});
+    rows = bench_query_history(&bench, &(struct journal_query){.observations = true});
     ck_assert_int_eq(json_array_size(rows), 22);
     json_decref(rows);
 }
@@ -597,7 +606,7 @@ TEST(closing_finishes_what_was_given)
 static size_t rows_seen[20];
 static int n_seen;
 
-static void on_seen(void *arg, json_t *rows, const struct baton_error *failed)
+static void on_history_rows(void *arg, json_t *rows, const struct baton_error *failed)
 {
     (void)arg;
     ck_assert_ptr_null(failed);
@@ -605,25 +614,25 @@ static void on_seen(void *arg, json_t *rows, const struct baton_error *failed)
     json_decref(rows);
 }
 
-TEST(no_more_is_read_than_the_loop_takes)
+TEST(history_queries_wait_for_the_event_loop)
 {
     struct group_memory m = {0};
-    struct group_record first = bench_record(&bench, GROUP_REC_NOTE);
+    struct group_record first = bench_new_record(&bench, GROUP_REC_NOTE);
     int i;
 
     bench_open(&bench);
     ck_assert_int_eq(bench_write(&bench, &first, 1), BATON_OK);
     for (i = 0; i < 20; i++) {
-        journal_history(bench.journal, &(struct journal_query){0}, on_seen, NULL);
+        journal_query_history(bench.journal, &(struct journal_query){0}, on_history_rows, NULL);
     }
     for (i = 0; i < 20; i++) {
-        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+        struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
 
-        bench_give(&bench, &r, 1);
+        bench_submit(&bench, &r, 1);
     }
-    /* All are written when this comes back, and the loop has not turned: only the first questions
-     * were answered before. */
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    /* The event loop has not run yet, so only the first queries were answered before the writes.
+     * All records are written when this call returns. */
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     while (n_seen < 20) {
         event_base_loop(bench.base, EVLOOP_ONCE);
     }
@@ -632,31 +641,32 @@ TEST(no_more_is_read_than_the_loop_takes)
     }
 }
 
-TEST(it_can_be_read_while_it_is_written)
+TEST(journal_can_be_read_while_it_is_written)
 {
-    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
     struct baton_error error;
     json_t *rows;
 
     bench_open(&bench);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    rows = journal_read(bench.file, &(struct journal_query){0}, &error);
+    rows = journal_read_history_as_json(bench.file, &(struct journal_query){0}, &error);
     ck_assert_msg(rows != NULL, "%s", error.text);
     ck_assert_int_eq(json_array_size(rows), 1);
     json_decref(rows);
-    r = bench_record(&bench, GROUP_REC_NOTE);
+    r = bench_new_record(&bench, GROUP_REC_NOTE);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
     bench_close(&bench);
-    rows = journal_read(bench.file, &(struct journal_query){0}, &error);
+    rows = journal_read_history_as_json(bench.file, &(struct journal_query){0}, &error);
     ck_assert_int_eq(json_array_size(rows), 2);
     json_decref(rows);
-    ck_assert_ptr_null(journal_read("/nowhere/journal.db", &(struct journal_query){0}, &error));
+    ck_assert_ptr_null(
+        journal_read_history_as_json("/nowhere/journal.db", &(struct journal_query){0}, &error));
     ck_assert_int_eq(error.code, BATON_NOT_FOUND);
 }
 
-/* ---- What it refuses ---- */
+/* ---- Refusals and damage ---- */
 
-TEST(only_its_owner_can_read_it)
+TEST(journal_files_are_readable_only_by_their_owner)
 {
     static const char *const tails[] = {"", "-wal", "-shm"};
     struct stat st;
@@ -672,7 +682,7 @@ TEST(only_its_owner_can_read_it)
     }
 }
 
-TEST(a_second_controller_is_refused_with_the_number_of_the_first)
+TEST(second_controller_is_refused_with_the_pid_of_the_first)
 {
     struct journal_setup two = {bench.directory, bench.base, 1000};
     struct journal *journal = NULL;
@@ -687,23 +697,24 @@ TEST(a_second_controller_is_refused_with_the_number_of_the_first)
     bench_open(&bench);
 }
 
-/* Opening fails so, says so, and leaves each byte as it was. */
-static void refused(enum baton_err code, const char *says)
+/* Asserts that opening fails with this code and message, and leaves the file unchanged. */
+static void expect_open_fails(enum baton_err code, const char *message)
 {
     size_t before_len, after_len;
-    char *before = bench_slurp(bench.file, &before_len), *after;
+    char *before = bench_read_file(bench.file, &before_len), *after;
     struct journal_setup again = {bench.directory, bench.base, 1000};
     struct baton_error error = {0};
 
     ck_assert_int_eq(journal_open(&again, &bench.journal, &error), code);
-    ck_assert_msg(strstr(error.text, says) != NULL, "no \"%s\" in: %s", says, error.text);
+    ck_assert_msg(strstr(error.text, message) != NULL, "no \"%s\" in: %s", message, error.text);
     ck_assert_ptr_nonnull(strstr(error.text, bench.file));
-    after = bench_slurp(bench.file, &after_len);
+    after = bench_read_file(bench.file, &after_len);
     ck_assert_msg(
         before_len == after_len && memcmp(before, after, after_len) == 0, "the file was altered");
     free(before);
     free(after);
-    ck_assert_ptr_null(journal_read(bench.file, &(struct journal_query){0}, &error));
+    ck_assert_ptr_null(
+        journal_read_history_as_json(bench.file, &(struct journal_query){0}, &error));
     ck_assert_ptr_nonnull(strstr(error.text, bench.file));
 }
 
@@ -713,7 +724,7 @@ static void write_some_and_close(void)
 
     bench_open(&bench);
     for (i = 0; i < 100; i++) {
-        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+        struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
 
         snprintf(r.text, sizeof r.text, "%0200d", i);
         ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
@@ -724,24 +735,24 @@ static void write_some_and_close(void)
 TEST(a_journal_of_another_version_is_refused_and_left_alone)
 {
     write_some_and_close();
-    run_sql("PRAGMA user_version = 1");
-    refused(BATON_REFUSED, "has version 1, and this Baton reads only version 3");
+    run_sql("PRAGMA user_version = 2");
+    expect_open_fails(BATON_REFUSED, "has version 2, and this Baton reads only version 1");
     run_sql("PRAGMA user_version = 4");
-    refused(BATON_REFUSED, "has version 4");
+    expect_open_fails(BATON_REFUSED, "has version 4");
 }
 
 TEST(another_database_is_refused_and_left_alone)
 {
     run_sql("CREATE TABLE a(b); INSERT INTO a VALUES(1)");
-    refused(BATON_INVALID, "not a Baton journal");
+    expect_open_fails(BATON_INVALID, "not a Baton journal");
 }
 
 TEST(an_empty_or_overwritten_file_is_damage_not_a_new_journal)
 {
-    bench_spill(bench.file, "", 0);
-    refused(BATON_IO, "damaged");
-    bench_spill(bench.file, "Dear diary, today nothing failed.\n", 34);
-    refused(BATON_IO, "damaged");
+    bench_write_file(bench.file, "", 0);
+    expect_open_fails(BATON_IO, "damaged");
+    bench_write_file(bench.file, "Dear diary, today nothing failed.\n", 34);
+    expect_open_fails(BATON_IO, "damaged");
 }
 
 TEST(a_row_that_is_too_long_is_damage_and_not_read)
@@ -750,7 +761,8 @@ TEST(a_row_that_is_too_long_is_damage_and_not_read)
 
     write_some_and_close();
     run_sql("UPDATE record SET text = printf('%.*c', 2000000, 'x') WHERE id = 7");
-    ck_assert_ptr_null(journal_read(bench.file, &(struct journal_query){0}, &error));
+    ck_assert_ptr_null(
+        journal_read_history_as_json(bench.file, &(struct journal_query){0}, &error));
     ck_assert_msg(strstr(error.text, "damaged: string or blob too big") != NULL, "%s", error.text);
 }
 
@@ -760,10 +772,10 @@ TEST(damaged_pages_are_found_at_the_start)
     char *bytes;
 
     write_some_and_close();
-    bytes = bench_slurp(bench.file, &len);
+    bytes = bench_read_file(bench.file, &len);
     ck_assert_uint_gt(len, 6 * 4096);
     memset(bytes + len / 2, 0x5a, 8192);
-    bench_spill(bench.file, bytes, len);
+    bench_write_file(bench.file, bytes, len);
     free(bytes);
     ck_assert_int_eq(
         journal_open(
@@ -774,12 +786,12 @@ TEST(damaged_pages_are_found_at_the_start)
     ck_assert_ptr_nonnull(strstr(bench.failed.text, ".recover"));
 }
 
-TEST(a_log_without_its_database_is_damage)
+TEST(wal_without_its_database_is_damage)
 {
     char wal[600];
 
     snprintf(wal, sizeof wal, "%s-wal", bench.file);
-    bench_spill(wal, "x", 1);
+    bench_write_file(wal, "x", 1);
     ck_assert_int_eq(
         journal_open(
             &(struct journal_setup){bench.directory, bench.base, 1000}, &bench.journal,
@@ -789,11 +801,11 @@ TEST(a_log_without_its_database_is_damage)
     ck_assert_int_eq(access(bench.file, F_OK), -1);
 }
 
-/* What happens to the files while the journal is open. */
+/* Shell commands that delete or replace the files while the journal is open. */
 static const struct {
-    const char *command; /* in the state directory */
-    const char *found;   /* is kept */
-} meddling[] = {
+    const char *command; /* run in the state directory */
+    const char *found;   /* start of the foreign file that must be preserved, or NULL */
+} tampering[] = {
     {"rm journal.db", NULL},
     {"rm journal.db-wal", NULL},
     {"rm journal.db journal.db-wal journal.db-shm", NULL},
@@ -802,15 +814,15 @@ static const struct {
     {"mv journal.db /tmp/$$ && cp /tmp/$$ journal.db && rm /tmp/$$", "SQLite format 3"},
 };
 
-static void meddle(int i)
+static void tamper_with_files(int i)
 {
     char command[900];
 
-    snprintf(command, sizeof command, "cd '%s' && %s", bench.directory, meddling[i].command);
+    snprintf(command, sizeof command, "cd '%s' && %s", bench.directory, tampering[i].command);
     ck_assert_int_eq(system(command), 0);
 }
 
-static void found_is_kept(const char *begins)
+static void expect_foreign_file_kept(const char *begins)
 {
     char command[900];
 
@@ -820,52 +832,52 @@ static void found_is_kept(const char *begins)
     ck_assert_int_eq(system(command), 0);
 }
 
-TEST_EACH(a_file_that_is_deleted_or_replaced_under_it_is_made_anew, COUNT(meddling))
+TEST_EACH(deleted_or_replaced_file_is_recreated, COUNT(tampering))
 {
-    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
     struct group_memory m = {0};
     char news[GROUP_TEXT_MAX];
 
     bench_open(&bench);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    ck_assert(!journal_news(bench.journal, news, sizeof news));
-    meddle(_i);
-    r = bench_record(&bench, GROUP_REC_PAUSE);
+    ck_assert(!journal_pop_warning(bench.journal, news, sizeof news));
+    tamper_with_files(_i);
+    r = bench_new_record(&bench, GROUP_REC_PAUSE);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    ck_assert(journal_news(bench.journal, news, sizeof news));
+    ck_assert(journal_pop_warning(bench.journal, news, sizeof news));
     ck_assert_msg(strstr(news, "deleted or replaced") != NULL, "%s", news);
-    ck_assert(!journal_news(bench.journal, news, sizeof news));
-    if (meddling[_i].found != NULL) {
-        found_is_kept(meddling[_i].found);
+    ck_assert(!journal_pop_warning(bench.journal, news, sizeof news));
+    if (tampering[_i].found != NULL) {
+        expect_foreign_file_kept(tampering[_i].found);
     }
-    meddle(_i); /* and just before the end, when nothing is written any more */
+    tamper_with_files(_i); /* again just before closing, with no write after it */
     bench_reopen(&bench);
-    ck_assert_int_eq(recall(&m, NULL), BATON_OK);
+    ck_assert_int_eq(recall_state(&m, NULL), BATON_OK);
     ck_assert_int_eq(m.seq_max, 2);
     ck_assert(m.paused);
 }
 
-TEST(a_second_controller_in_a_directory_made_anew_stops_the_first)
+TEST(second_controller_in_a_recreated_directory_stops_the_first)
 {
     struct journal_setup two = {bench.directory, bench.base, 1000};
-    struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+    struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
     struct journal *second = NULL;
     struct baton_error error;
 
     bench_open(&bench);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
-    meddle(3);
+    tamper_with_files(3);
     ck_assert_int_eq(journal_open(&two, &second, &error), BATON_OK);
-    r = bench_record(&bench, GROUP_REC_NOTE);
+    r = bench_new_record(&bench, GROUP_REC_NOTE);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_REFUSED);
     ck_assert_msg(strstr(bench.failed.text, "in use by process") != NULL, "%s", bench.failed.text);
     journal_close(second);
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_OK);
 }
 
-/* A child has its parent's descriptors from fork to exec. This one keeps them until somebody has
- * found the directory locked, and reads who has it. */
-static void die_and_leave_a_child(void)
+/* Locks the directory and exits, leaving a child that has inherited the lock, as between fork and
+ * exec. The child exits once another process reads the lock file to find the owner. */
+static void exit_with_lock_in_child(void)
 {
     struct baton_error error;
     char file[700], event[4096];
@@ -888,17 +900,17 @@ TEST(a_child_of_a_killed_controller_does_not_keep_the_next_one_out)
     int status;
 
     if (killed == 0) {
-        die_and_leave_a_child();
+        exit_with_lock_in_child();
     }
     ck_assert_int_eq(waitpid(killed, &status, 0), killed);
     ck_assert_int_eq(status, 0);
     bench_open(&bench);
 }
 
-/* A copy of the file alone, or a -wal that somebody removed after a crash. */
-TEST(a_record_is_in_the_file_itself_a_moment_later)
+/* Matters if only the main file is copied, or the -wal file is deleted after a crash. */
+TEST(record_is_checkpointed_into_the_main_file_soon)
 {
-    struct group_record r = bench_record(&bench, GROUP_REC_PAUSE);
+    struct group_record r = bench_new_record(&bench, GROUP_REC_PAUSE);
     char command[1400], copy[700];
     struct baton_error error;
     json_t *rows = NULL;
@@ -912,20 +924,20 @@ TEST(a_record_is_in_the_file_itself_a_moment_later)
         json_decref(rows);
         usleep(10000);
         ck_assert_int_eq(system(command), 0);
-        rows = journal_read(copy, &(struct journal_query){0}, &error);
+        rows = journal_read_history_as_json(copy, &(struct journal_query){0}, &error);
     }
     ck_assert_uint_eq(json_array_size(rows), 1);
     json_decref(rows);
 }
 
-TEST(a_directory_that_cannot_be_used_is_named)
+TEST(unusable_directory_is_reported)
 {
     static const struct {
-        const char *path, *says;
+        const char *path, *message;
         mode_t mode;
     } bad[] = {
         {"/proc/nothing/here", "/proc/nothing/here", 0},
-        {"/dev/null", "is not a folder", 0},
+        {"/dev/null", "is not a directory", 0},
         {NULL, "by everybody", 0777}};
     struct baton_error error;
     size_t i;
@@ -938,6 +950,6 @@ TEST(a_directory_that_cannot_be_used_is_named)
             ck_assert_int_eq(chmod(bench.directory, bad[i].mode), 0);
         }
         ck_assert_int_ne(journal_open(&setup, &bench.journal, &error), BATON_OK);
-        ck_assert_msg(strstr(error.text, bad[i].says) != NULL, "%s", error.text);
+        ck_assert_msg(strstr(error.text, bad[i].message) != NULL, "%s", error.text);
     }
 }

@@ -1,4 +1,4 @@
-/* The journal when its process is killed at any instant, and when its disk is full. */
+/* Tests the journal when its process is killed at a random instant, and when the disk is full. */
 #include "fixtures/journal_fixture.h"
 #include "live/journal/journal.h"
 #include "unit.h"
@@ -34,29 +34,29 @@ static const struct site nodes = {
 
 /* ---- kill -9 ---- */
 
-/* Like a controller: recall, then hand over again and again, each handover a call of
- * begin, one of grant, and one of end with two records. Every acknowledged number goes
- * down the pipe. */
+/* Recalls the state and then writes moves forever, like a controller. Each move takes three writes:
+ * the begin, the grant, and a note together with the end. Sends each acknowledged sequence number
+ * to the pipe. */
 static void write_until_killed(int pipe_fd)
 {
     struct group_memory m = {0};
-    int64_t plan;
+    int64_t move_id;
 
     bench_open(&bench);
-    ck_assert_int_eq(journal_recall(bench.journal, &nodes, &m, NULL), BATON_OK);
+    ck_assert_int_eq(journal_load_group_state(bench.journal, &nodes, &m, NULL), BATON_OK);
     bench.seq = m.seq_max;
-    for (plan = m.move_id_max + 1;; plan++) {
-        static const enum group_record_kind story[] = {
+    for (move_id = m.move_id_max + 1;; move_id++) {
+        static const enum group_record_kind kinds[] = {
             GROUP_REC_MOVE_BEGIN, GROUP_REC_GRANT, GROUP_REC_NOTE, GROUP_REC_MOVE_END};
         struct group_record r[4];
         int i, at = 0;
 
         for (i = 0; i < 4; i++) {
-            r[i] = bench_record(&bench, story[i]);
-            r[i].move_id = plan;
+            r[i] = bench_new_record(&bench, kinds[i]);
+            r[i].move_id = move_id;
             r[i].move_kind = GROUP_MOVE_FAILOVER;
-            r[i].node = r[i].to = (int)(plan % 2);
-            r[i].epoch = plan;
+            r[i].node = r[i].to = (int)(move_id % 2);
+            r[i].epoch = move_id;
         }
         while (at < 4) {
             int count = at == 2 ? 2 : 1;
@@ -70,7 +70,7 @@ static void write_until_killed(int pipe_fd)
     }
 }
 
-/* Let a child write, kill it after some acknowledgements and a moment more; the last
+/* Forks a writer and kills it `moment_us` after `acks` acknowledgements. Returns the last sequence
  * number that was acknowledged. */
 static int64_t kill_a_writer(int acks, long moment_us)
 {
@@ -90,7 +90,7 @@ static int64_t kill_a_writer(int acks, long moment_us)
     while (acks-- > 0) {
         ck_assert_int_eq(read(fd[0], &seq, sizeof seq), sizeof seq);
     }
-    nanosleep(&moment, NULL); /* chooses the instant, waits for nothing */
+    nanosleep(&moment, NULL); /* only varies the instant of the kill */
     kill(child, SIGKILL);
     ck_assert_int_eq(waitpid(child, &status, 0), child);
     ck_assert_msg(WIFSIGNALED(status), "the writer ended by itself: %d", status);
@@ -100,11 +100,13 @@ static int64_t kill_a_writer(int acks, long moment_us)
     return seq;
 }
 
-/* No gap, nothing that was acknowledged is missing, and no half of a call. */
+/* Asserts that no acknowledged record is missing and no write is partial. Returns the number of
+ * records. */
 static int64_t check_rows(int64_t acked)
 {
     struct baton_error error = {0};
-    json_t *rows = journal_read(bench.file, &(struct journal_query){.limit = 100000}, &error);
+    json_t *rows =
+        journal_read_history_as_json(bench.file, &(struct journal_query){.limit = 100000}, &error);
     const char *kind = "";
     json_t *row;
     size_t i;
@@ -116,7 +118,7 @@ static int64_t check_rows(int64_t acked)
 
         kind = json_string_value(json_object_get(row, "kind"));
         ck_assert_msg(
-            strcmp(before, "note") != 0 || strcmp(kind, "plan-end") == 0,
+            strcmp(before, "note") != 0 || strcmp(kind, "move-end") == 0,
             "half a call was kept: %s after %s", kind, before);
     }
     ck_assert_str_ne(kind, "note");
@@ -129,29 +131,29 @@ static int64_t check_rows(int64_t acked)
 
 static void check_memory(int64_t records)
 {
-    json_t *rows = journal_read(bench.file, &(struct journal_query){.limit = 1}, NULL);
+    json_t *rows =
+        journal_read_history_as_json(bench.file, &(struct journal_query){.limit = 1}, NULL);
     json_t *last = json_array_get(rows, 0);
     const char *kind = json_string_value(json_object_get(last, "kind"));
-    int64_t plan = json_integer_value(json_object_get(last, "plan"));
+    int64_t move_id = json_integer_value(json_object_get(last, "move_id"));
     struct group_memory m = {0};
 
     bench_open(&bench);
-    ck_assert_int_eq(journal_recall(bench.journal, &nodes, &m, NULL), BATON_OK);
+    ck_assert_int_eq(journal_load_group_state(bench.journal, &nodes, &m, NULL), BATON_OK);
     bench_close(&bench);
     ck_assert_msg(m.seq_max == records, "a gap in the numbers");
     if (last != NULL) {
-        bool granted = strcmp(kind, "plan-begin") != 0;
+        bool granted = strcmp(kind, "move-begin") != 0;
 
-        ck_assert_int_eq(m.move_id_max, plan);
-        if (granted) { /* else the epoch is that of a handover before, which may never have been
-                          granted */
-            ck_assert_int_eq(m.epoch, plan);
-            ck_assert_int_eq(m.owner, plan % 2);
+        ck_assert_int_eq(m.move_id_max, move_id);
+        if (granted) { /* otherwise the epoch is from an earlier move, if any was granted */
+            ck_assert_int_eq(m.epoch, move_id);
+            ck_assert_int_eq(m.owner, move_id % 2);
         }
-        if (strcmp(kind, "plan-end") != 0) {
+        if (strcmp(kind, "move-end") != 0) {
             ck_assert(m.open.kind != GROUP_MOVE_NONE);
-            ck_assert_int_eq(m.open.id, plan);
-            ck_assert_int_eq(m.epoch == plan, granted);
+            ck_assert_int_eq(m.open.id, move_id);
+            ck_assert_int_eq(m.epoch == move_id, granted);
         }
     }
     json_decref(rows);
@@ -159,7 +161,7 @@ static void check_memory(int64_t records)
 
 FIXTURE(.set_up = setup, .tear_down = teardown)
 
-TEST(killed_at_any_instant_it_has_all_that_was_acknowledged)
+TEST(acknowledged_records_survive_a_kill_at_any_instant)
 {
     const char *given = getenv("BATON_SEED");
     unsigned seed =
@@ -174,7 +176,7 @@ TEST(killed_at_any_instant_it_has_all_that_was_acknowledged)
 
         acked = now > acked ? now : acked;
         if (access(bench.file, F_OK) != 0) {
-            ck_assert_int_eq(acked, 0); /* killed before it was made */
+            ck_assert_int_eq(acked, 0); /* killed before the file was created */
             continue;
         }
         records = check_rows(acked);
@@ -185,8 +187,8 @@ TEST(killed_at_any_instant_it_has_all_that_was_acknowledged)
 
 /* ---- A full disk ---- */
 
-/* A file system of 1 MiB over the bench's directory that only this process sees. */
-static bool mount_small(void)
+/* Mounts a 1 MiB tmpfs on the journal's directory, in a private mount namespace. */
+static bool mount_small_tmpfs(void)
 {
     if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
         mount("tmpfs", bench.directory, "tmpfs", 0, "size=1m,mode=0700") != 0) {
@@ -207,18 +209,18 @@ static void fill_disk(const char *file)
     close(fd);
 }
 
-/* Write until the disk has no room; how many were acknowledged. */
+/* Writes records until the disk is full. Returns the number that were acknowledged. */
 static int64_t write_until_full(void)
 {
     int64_t acked = 0;
     int i;
 
     for (i = 0; i < 2000; i++) {
-        struct group_record r = bench_record(&bench, GROUP_REC_NOTE);
+        struct group_record r = bench_new_record(&bench, GROUP_REC_NOTE);
 
         snprintf(r.text, sizeof r.text, "%0200d", i);
         if (bench_write(&bench, &r, 1) != BATON_OK) {
-            bench.seq--; /* it is written again later */
+            bench.seq--; /* the sequence number is reused later */
             return acked;
         }
         acked = r.seq;
@@ -227,14 +229,14 @@ static int64_t write_until_full(void)
     return acked;
 }
 
-TEST(on_a_full_disk_it_says_so_and_goes_on_when_there_is_room)
+TEST(full_disk_is_reported_and_writing_resumes_with_space)
 {
     struct group_record r;
     struct group_memory m = {0};
     char ballast[600];
     int64_t acked;
 
-    if (!mount_small()) {
+    if (!mount_small_tmpfs()) {
         return;
     }
     snprintf(ballast, sizeof ballast, "%s/ballast", bench.directory);
@@ -247,8 +249,9 @@ TEST(on_a_full_disk_it_says_so_and_goes_on_when_there_is_room)
             strstr(bench.failed.text, "no space left") != NULL &&
             strstr(bench.failed.text, "free some") != NULL,
         "%s", bench.failed.text);
-    journal_observe(bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", 1, BENCH_WALL_MS);
-    r = bench_record(&bench, GROUP_REC_GRANT);
+    journal_queue_probe_result(
+        bench.journal, "mail", "server01", "smtp", GROUP_OK, 1, "", 1, BENCH_WALL_MS);
+    r = bench_new_record(&bench, GROUP_REC_GRANT);
     r.epoch = 9;
     r.node = 1;
     ck_assert_int_eq(bench_write(&bench, &r, 1), BATON_IO);
@@ -256,11 +259,11 @@ TEST(on_a_full_disk_it_says_so_and_goes_on_when_there_is_room)
     ck_assert_msg(bench_write(&bench, &r, 1) == BATON_OK, "%s", bench.failed.text);
     ck_assert_int_eq(r.seq, acked + 1);
     bench_reopen(&bench);
-    ck_assert_int_eq(journal_recall(bench.journal, &nodes, &m, NULL), BATON_OK);
+    ck_assert_int_eq(journal_load_group_state(bench.journal, &nodes, &m, NULL), BATON_OK);
     ck_assert_int_eq(m.seq_max, acked + 1);
     ck_assert_int_eq(m.epoch, 9);
     ck_assert_uint_eq(
-        json_array_size(bench_history(&bench, &(struct journal_query){.limit = 5000})),
+        json_array_size(bench_query_history(&bench, &(struct journal_query){.limit = 5000})),
         (size_t)acked + 1);
     json_decref(bench.rows);
     bench_close(&bench);
@@ -273,7 +276,7 @@ TEST(on_a_full_disk_a_new_journal_is_refused_and_nothing_is_left)
     struct baton_error error = {0};
     char ballast[600];
 
-    if (!mount_small()) {
+    if (!mount_small_tmpfs()) {
         return;
     }
     snprintf(ballast, sizeof ballast, "%s/ballast", bench.directory);

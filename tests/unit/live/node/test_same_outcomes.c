@@ -1,5 +1,6 @@
-/* One list of requests, against the simulated world and the live one: by ssh, and on the local
- * node. Each request starts a service, which in the live world is a file. */
+/* Checks that the simulated and the live world (by ssh, and on the local node) give the same
+ * results for one list of faults. Each request starts a service, which in the live world is a
+ * file. */
 #include "fixtures/live_fixture.h"
 #include "fixtures/sshd_fixture.h"
 #include "sim/world/sim.h"
@@ -29,7 +30,7 @@ static const struct {
     int timeout_ms;
     enum world_outcome outcome;
     int code;
-    const char *detail; /* a part of it */
+    const char *detail; /* expected substring */
     bool starts;        /* the service runs afterwards */
 } rows[] = {
     {NONE, LONG_MS, WORLD_OK, 0, "", true},
@@ -43,11 +44,11 @@ static const struct {
 };
 
 struct stage {
-    void (*before)(enum trouble trouble); /* the request is made */
+    void (*before)(enum trouble trouble); /* called before the request is sent */
     void (*during)(enum trouble trouble);
-    void (*await)(void); /* its answer */
+    void (*await)(void); /* waits for the answer */
     bool (*settle)(
-        enum trouble trouble); /* ends the trouble, and returns whether the service runs */
+        enum trouble trouble); /* removes the fault, and returns whether the service runs */
 };
 
 static struct world *world;
@@ -62,17 +63,17 @@ static void send_request(const char *effect, const char *script, int64_t operati
         .timeout_ms = timeout_ms,
         .acts = true,
         .starts = strcmp(effect, "service.start") == 0,
-        .order = operation};
+        .operation_ms = operation};
 
     request.u.exec.node = "server01";
     request.u.exec.effect = effect;
     request.u.exec.argv = (const char *[]){"sh", "-c", script, directory, NULL};
     request.u.exec.output_max = 100;
     a.count = 0;
-    world_start(world, &request, answer_keep, &a);
+    world_start_io_request(world, &request, answer_store, &a);
 }
 
-static void play(const struct stage *stage, int row)
+static void run_case(const struct stage *stage, int row)
 {
     enum trouble trouble = rows[row].trouble;
 
@@ -97,33 +98,33 @@ static void play(const struct stage *stage, int row)
 
 static struct sim *sim;
 
-static void inject(enum sim_fault_kind kind, const char *effect, int64_t ms)
+static void inject_fault(enum sim_fault_kind kind, const char *effect, int64_t ms)
 {
     struct sim_fault fault = {.kind = kind, .place = SIM_NODE, .other = SIM_NOWHERE, .ms = ms};
     struct baton_error error;
 
     snprintf(fault.what, sizeof fault.what, "%s", effect);
-    ck_assert_msg(sim_inject(sim, &fault, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(sim_inject_fault(sim, &fault, &error) == BATON_OK, "%s", error.text);
 }
 
 static void simulated_before(enum trouble trouble)
 {
     if (trouble == FAILS) {
-        inject(SIM_ACTION_FAILS, "service.start", 0);
+        inject_fault(SIM_ACTION_FAILS, "service.start", 0);
     } else if (trouble == HANGS || trouble == ARRIVES_LATE) {
-        inject(trouble == HANGS ? SIM_ACTION_SLOW : SIM_ACTION_LATE, "service.start", 5000);
+        inject_fault(trouble == HANGS ? SIM_ACTION_SLOW : SIM_ACTION_LATE, "service.start", 5000);
     } else if (trouble == LOGIN_REFUSED) {
-        inject(SIM_REFUSE_LOGIN, "", 0);
+        inject_fault(SIM_REFUSE_LOGIN, "", 0);
     } else if (trouble == PEER) {
-        sim_set_peers(sim, &(struct sim_peers){.guardian = false});
+        sim_enable_peer_mode(sim, &(struct sim_peers){.guardian = false});
     }
-    world = sim_instance_world(sim, trouble == PEER ? SIM_NODE + 1 : SIM_CONTROLLER);
+    world = sim_daemon_io_interface(sim, trouble == PEER ? SIM_NODE + 1 : SIM_CONTROLLER);
 }
 
 static void simulated_during(enum trouble trouble)
 {
     if (trouble == CONNECTION_LOST) {
-        inject(SIM_CRASH, "", 0);
+        inject_fault(SIM_CRASH, "", 0);
     }
 }
 
@@ -136,17 +137,17 @@ static void simulated_await(void)
 static bool simulated_settle(enum trouble trouble)
 {
     (void)trouble;
-    return sim_thing(&sim->node[0], "service")->up;
+    return sim_node_find_or_add_resource(&sim->node[0], "service")->up;
 }
 
-TEST_EACH(simulated, COUNT(rows))
+TEST_EACH(outcomes_in_the_simulator, COUNT(rows))
 {
     sim = sim_new(1);
     sim_add_node(sim, "server01", "10.9.0.1");
     sim_add_node(sim, "server02", "10.9.0.2");
-    sim_moves_with_baton(sim, "service");
-    sim_declares(sim, "service.start");
-    play(
+    sim_add_movable_resource(sim, "service");
+    sim_declare_command_name(sim, "service.start");
+    run_case(
         &(struct stage){simulated_before, simulated_during, simulated_await, simulated_settle}, _i);
     sim_free(sim);
 }
@@ -156,7 +157,7 @@ TEST_EACH(simulated, COUNT(rows))
 static struct fixture f;
 static struct sshd sshd;
 static struct config_group group;
-static long session; /* its process group */
+static long session; /* process group of the node's session */
 
 static void live_await(void)
 {
@@ -165,14 +166,14 @@ static void live_await(void)
 
 static void live_before(enum trouble trouble)
 {
-    fixture_file(
+    fixture_write_file(
         &f, "trouble", 0600,
         trouble == FAILS ? "echo it fails >&2; false"
         : trouble == HANGS || trouble == CONNECTION_LOST
             ? "echo $$ >new; mv new pid; sleep 600 & wait"
             : "");
     if (trouble == LOGIN_REFUSED) {
-        fixture_file(&f, "client.pub", 0600, "");
+        fixture_write_file(&f, "client.pub", 0600, "");
         return;
     }
     send_request("service.stop", "ps -o pgid= -p $PPID", 1, LONG_MS);
@@ -189,7 +190,7 @@ static void live_before(enum trouble trouble)
 static bool has_begun(void *arg)
 {
     (void)arg;
-    return fixture_has(&f, "pid");
+    return fixture_has_file(&f, "pid");
 }
 
 static bool has_gone(void *pid)
@@ -200,7 +201,7 @@ static bool has_gone(void *pid)
 static void live_during(enum trouble trouble)
 {
     if (trouble == CONNECTION_LOST) {
-        fixture_until(&f, has_begun, NULL);
+        fixture_run_until(&f, has_begun, NULL);
         sshd_kill(&sshd);
         kill((pid_t)session, SIGKILL);
     }
@@ -210,39 +211,39 @@ static bool live_settle(enum trouble trouble)
 {
     if (trouble == ARRIVES_LATE) {
         kill((pid_t)session, SIGCONT);
-        fixture_until(&f, has_gone, &session);
+        fixture_run_until(&f, has_gone, &session);
     } else if (has_begun(NULL)) {
-        fixture_until(&f, has_gone, &(long){strtol(fixture_text(&f, "pid"), NULL, 10)});
+        fixture_run_until(&f, has_gone, &(long){strtol(fixture_read_file(&f, "pid"), NULL, 10)});
     }
-    return fixture_has(&f, "service");
+    return fixture_has_file(&f, "service");
 }
 
-static void play_live(enum config_transport transport, int row)
+static void run_live_case(enum config_transport transport, int row)
 {
     fixture_prepare(&f);
     snprintf(directory, sizeof directory, "%s", f.dir);
-    sshd_keys(&sshd, f.dir);
+    sshd_create_keys(&sshd, f.dir);
     sshd_begin(&sshd, "host");
-    sshd_group(&sshd, &group);
+    sshd_init_group(&sshd, &group);
     f.config.control_socket = f.hooks; /* any name in the directory */
     group.node[0].transport = transport;
     f.config.n_groups = 1;
     f.config.group = &group;
     fixture_begin(&f);
     world = f.world;
-    play(&(struct stage){live_before, live_during, live_await, live_settle}, row);
+    run_case(&(struct stage){live_before, live_during, live_await, live_settle}, row);
     sshd_kill(&sshd);
-    fixture_down(&f);
+    fixture_tear_down(&f);
 }
 
-FIXTURE(.obstacle = sshd_missing)
+FIXTURE(.obstacle = sshd_skip_reason)
 
-TEST_EACH(by_ssh, COUNT(rows))
+TEST_EACH(outcomes_over_ssh, COUNT(rows))
 {
-    play_live(CONFIG_SSH, _i);
+    run_live_case(CONFIG_SSH, _i);
 }
 
-TEST_EACH(on_the_local_node, COUNT(rows) - 1)
+TEST_EACH(outcomes_on_the_local_node, COUNT(rows) - 1)
 {
-    play_live(CONFIG_LOCAL, _i);
+    run_live_case(CONFIG_LOCAL, _i);
 }

@@ -1,4 +1,4 @@
-/* The session layer, on a real sshd: logins that are noisy, slow or hostile. */
+/* Tests the session layer against a real sshd, with noisy, slow or hostile login scripts. */
 #include "fixtures/live_fixture.h"
 #include "fixtures/sshd_fixture.h"
 #include "unit.h"
@@ -20,12 +20,12 @@ static struct sshd sshd;
 static struct config_group group;
 static struct world_request request;
 
-static void up(void)
+static void set_up(void)
 {
     fixture_prepare(&f);
-    sshd_keys(&sshd, f.dir);
+    sshd_create_keys(&sshd, f.dir);
     sshd_begin(&sshd, "host");
-    sshd_group(&sshd, &group);
+    sshd_init_group(&sshd, &group);
     group.node[group.n_nodes++] = (struct config_node){.name = (char *)"here"};
     f.config.n_groups = 1;
     f.config.group = &group;
@@ -35,29 +35,30 @@ static void up(void)
     request.u.exec.output_max = 4096;
 }
 
-static void down(void)
+static void tear_down(void)
 {
     answer_fini(&a);
     sshd_kill(&sshd);
-    fixture_down(&f);
+    fixture_tear_down(&f);
 }
 
 static void set_login_script(const char *script)
 {
     char key[1024];
 
-    snprintf(key, sizeof key, "command=\"cd; exec sh login\" %s", fixture_text(&f, "client.pub"));
-    fixture_file(&f, "client.pub", 0600, key);
-    fixture_file(&f, "login", 0600, script);
+    snprintf(
+        key, sizeof key, "command=\"cd; exec sh login\" %s", fixture_read_file(&f, "client.pub"));
+    fixture_write_file(&f, "client.pub", 0600, key);
+    fixture_write_file(&f, "login", 0600, script);
 }
 
-static void run(const char *script)
+static void run_script(const char *script)
 {
     request.u.exec.argv = (const char *[]){"sh", "-c", script, NULL};
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
 }
 
-FIXTURE(.set_up = up, .tear_down = down, .obstacle = sshd_missing)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .obstacle = sshd_skip_reason)
 
 static const char *const noisy[] = {
     "echo Authorized use only.; echo warning >&2" THEN_RUN,
@@ -70,7 +71,7 @@ static const char *const noisy[] = {
 TEST_EACH(a_login_script_does_not_disturb_an_answer, COUNT(noisy))
 {
     set_login_script(noisy[_i]);
-    run("printf out; echo reason >&2; exit 3");
+    run_script("printf out; echo reason >&2; exit 3");
     ck_assert_str_eq(a.detail, "exit 3: reason");
     ck_assert_str_eq(a.out, "out");
     ck_assert_str_eq(a.err, "reason\n");
@@ -78,7 +79,7 @@ TEST_EACH(a_login_script_does_not_disturb_an_answer, COUNT(noisy))
 
 static const char *const hostile[][2] = {
     {IMPOSTOR "exec yes \"x#baton:$id err\"", "more than 1 MiB"},
-    {"exec yes", "sent more than 1 MiB outside of an answer"},
+    {"exec yes", "sent more than 1 MiB outside of a response"},
     {IMPOSTOR "printf '#baton:%s ' $id; exec cat /dev/zero", "more than 1 MiB"},
     {IMPOSTOR "printf '#baton:%s out\\n#baton:%s ' $id $id; head -c 60M /dev/zero", "ended during"},
     {IMPOSTOR "echo \"#baton:$id err\"; head -c 60M /dev/zero", "ended during"},
@@ -97,7 +98,7 @@ TEST_EACH(a_node_that_does_not_follow_the_framing_costs_no_memory, COUNT(hostile
 
     set_login_script(hostile[_i][0]);
     getrusage(RUSAGE_SELF, &before);
-    run("true");
+    run_script("true");
     getrusage(RUSAGE_SELF, &after);
     ck_assert_msg(a.outcome == WORLD_UNKNOWN && strstr(a.detail, hostile[_i][1]), "%s", a.detail);
     ck_assert_int_lt(after.ru_maxrss - before.ru_maxrss, 40000); /* KiB */
@@ -108,12 +109,13 @@ TEST(a_session_that_starts_slowly_outlives_its_request)
     set_login_script("echo >>starts; until [ -e go ]; do sleep 0.01; done" THEN_RUN);
     request.timeout_ms = 50;
     for (int i = 0; i < 3; i++) {
-        run("touch ran");
-        ck_assert_str_eq(a.detail, "timed out after 0.05 s, without a session: still logging in");
+        run_script("touch ran");
+        ck_assert_str_eq(
+            a.detail, "timed out after 0.05 s, waiting for a session: still logging in");
     }
-    fixture_file(&f, "go", 0600, "");
+    fixture_write_file(&f, "go", 0600, "");
     request.timeout_ms = 20000;
-    run("test ! -e ran && cat starts");
+    run_script("test ! -e ran && cat starts");
     ck_assert_str_eq(a.out, "\n");
 }
 
@@ -125,17 +127,17 @@ TEST(requests_that_hang_block_no_other)
     hung.timeout_ms = 600000;
     hung.u.exec.argv = (const char *[]){"sleep", "600", NULL};
     for (int i = 0; i < 12; i++) {
-        world_start(f.world, &hung, answer_keep, &never);
+        world_start_io_request(f.world, &hung, answer_store, &never);
     }
-    run("true");
+    run_script("true");
     ck_assert_msg(a.outcome == WORLD_OK && never.count == 0, "%s", a.detail);
 }
 
 TEST(the_end_of_long_errors_is_kept)
 {
-    run("seq 20000 >&2; echo the reason >&2; exit 1");
+    run_script("seq 20000 >&2; echo the reason >&2; exit 1");
     ck_assert_str_eq(a.detail, "exit 1: the reason");
-    ck_assert(a.cut);
+    ck_assert(a.truncated);
 }
 
 static const char *const places[] = {"server01", "here", NULL};
@@ -152,40 +154,40 @@ TEST_EACH(a_command_gets_variables_and_secrets, COUNT(places))
     request.u.exec.env = &(struct world_pair){"LANG", "a b\nc"};
     request.u.exec.secret = &(struct world_pair){"PASSWORD", "database"};
     request.u.exec.n_env = request.u.exec.n_secrets = 1;
-    run("true");
+    run_script("true");
     ck_assert_msg(a.outcome == WORLD_UNKNOWN && strstr(a.detail, file), "%s", a.detail);
-    fixture_file(&f, "secret", 0600, "open 'sesame\n");
-    run("echo \"$LANG $PASSWORD\" | tr a-z A-Z; echo \"wrong: $PASSWORD\" >&2; exit 1");
+    fixture_write_file(&f, "secret", 0600, "open 'sesame\n");
+    run_script("echo \"$LANG $PASSWORD\" | tr a-z A-Z; echo \"wrong: $PASSWORD\" >&2; exit 1");
     ck_assert_str_eq(a.out, "A B\nC OPEN 'SESAME\n");
     ck_assert_str_eq(a.detail, "exit 1: wrong: ************");
 }
 
 FIXTURE()
 
-TEST(what_one_node_reports_changes_only_its_own_numbers)
+TEST(operation_numbers_are_tracked_per_node)
 {
     struct operation_scope *scopes = NULL;
 
-    ck_assert_int_eq(operation_number(&scopes, "mail@a", 10, 1000), 1010);
-    ck_assert_int_eq(operation_number(&scopes, "mail@b", 10, 1000), 1010);
-    operation_observe(scopes, "mail@a", 1012, 15);
-    operation_observe(scopes, "mail@b", 5000, 15);
-    operation_observe(scopes, "mail@b", 999999999999999999, 15);
-    ck_assert_int_eq(operation_number(&scopes, "mail@b", 10, 1000), 5001);
-    ck_assert_int_eq(operation_number(&scopes, "mail@a", 20, 7), 1020);
-    ck_assert_int_eq(operation_number(&scopes, "mail@c", 20, 1000), 1020);
-    operation_free_scopes(scopes);
+    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@a", 10, 1000), 1010);
+    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@b", 10, 1000), 1010);
+    operation_resync_sequence_number(scopes, "mail@a", 1012, 15);
+    operation_resync_sequence_number(scopes, "mail@b", 5000, 15);
+    operation_resync_sequence_number(scopes, "mail@b", 999999999999999999, 15);
+    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@b", 10, 1000), 5001);
+    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@a", 20, 7), 1020);
+    ck_assert_int_eq(operation_get_sequence_number(&scopes, "mail@c", 20, 1000), 1020);
+    operation_free_number_table(scopes);
 }
 
 TEST(a_deadline_never_passes_later_on_the_node)
 {
     struct node_clock clock = {0};
 
-    operation_update_clock(&clock, 5100, 0, 300); /* the node is 5000 ahead */
+    operation_update_clock_offset(&clock, 5100, 0, 300); /* the node is 5000 ahead */
     ck_assert_int_eq(clock.ahead_ms, 4800);
-    operation_update_clock(&clock, 5401, 400, 402);
-    operation_update_clock(&clock, 5600, 500, 900);
+    operation_update_clock_offset(&clock, 5401, 400, 402);
+    operation_update_clock_offset(&clock, 5600, 500, 900);
     ck_assert_int_eq(clock.ahead_ms, 4999);
-    operation_update_clock(&clock, 6001, 3000, 3002); /* it was suspended for 2 s */
+    operation_update_clock_offset(&clock, 6001, 3000, 3002); /* the node was suspended for 2 s */
     ck_assert_int_eq(clock.ahead_ms, 2999);
 }

@@ -1,4 +1,4 @@
-/* Marks: what a node remembers of the last epoch, by its shell. */
+/* Tests fencing tokens, which store the last epoch on a node, through the node's shell. */
 #include "fixtures/live_fixture.h"
 #include "unit.h"
 
@@ -20,7 +20,7 @@ static struct {
     char detail[512];
 } a;
 
-static void up(void)
+static void set_up(void)
 {
     fixture_prepare(&f);
     snprintf(directory, sizeof directory, "%s/marks", f.dir);
@@ -36,12 +36,12 @@ static void up(void)
     fixture_begin(&f);
 }
 
-static void down(void)
+static void tear_down(void)
 {
-    fixture_down(&f);
+    fixture_tear_down(&f);
 }
 
-static void keep(void *arg, uint64_t request, const struct world_result *result)
+static void store_result(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)arg;
     (void)request;
@@ -57,7 +57,8 @@ static bool has_ended(void *arg)
     return a.ended;
 }
 
-static void ask(enum world_fencing_token_op op, const char *name, int64_t epoch, uint64_t token)
+static void run_token_request(
+    enum world_fencing_token_op op, const char *name, int64_t epoch, uint64_t token)
 {
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = 10000, .group = name};
@@ -67,8 +68,8 @@ static void ask(enum world_fencing_token_op op, const char *name, int64_t epoch,
     request.u.fencing_token.node = "server01";
     request.u.fencing_token.epoch = epoch;
     request.u.fencing_token.token = token;
-    world_start(f.world, &request, keep, NULL);
-    fixture_until(&f, has_ended, NULL);
+    world_start_io_request(f.world, &request, store_result, NULL);
+    fixture_run_until(&f, has_ended, NULL);
 }
 
 static void expect(enum world_outcome outcome, int64_t epoch, uint64_t token)
@@ -79,94 +80,95 @@ static void expect(enum world_outcome outcome, int64_t epoch, uint64_t token)
         a.fencing_token.epoch, a.fencing_token.token, a.detail);
 }
 
-FIXTURE(.set_up = up, .tear_down = down)
+FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(a_node_that_was_never_marked_has_epoch_0)
+TEST(node_without_a_token_has_epoch_0)
 {
-    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
+    run_token_request(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     expect(WORLD_OK, 0, 0);
-    ck_assert(!fixture_has(&f, "marks")); /* reading leaves nothing behind */
+    ck_assert(!fixture_has_file(&f, "marks")); /* reading leaves nothing behind */
 }
 
-TEST(a_mark_is_read_as_it_was_written)
+TEST(token_is_read_as_it_was_written)
 {
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xfedcba9876543210);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xfedcba9876543210);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
-    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
+    run_token_request(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
-    ck_assert_str_eq(fixture_text(&f, "marks/mail@server01"), "7 fedcba9876543210\n");
+    ck_assert_str_eq(fixture_read_file(&f, "marks/mail@server01"), "7 fedcba9876543210\n");
 }
 
-TEST(the_same_again_is_fine_and_a_newer_epoch_takes_its_place)
+TEST(write_is_idempotent_and_a_newer_epoch_replaces_it)
 {
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
     expect(WORLD_OK, 7, 0xa);
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
     expect(WORLD_OK, 9, 0xb);
 }
 
-TEST(an_older_epoch_is_refused_and_told_what_is_there)
+TEST(older_epoch_is_refused_and_the_stored_token_returned)
 {
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 7, 0xa);
     expect(WORLD_FAIL, 9, 0xb);
-    ck_assert_str_eq(a.detail, "server01 was given epoch 9 by somebody else");
-    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
+    ck_assert_str_eq(a.detail, "server01 has a fencing token with epoch 9 from another controller");
+    run_token_request(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     expect(WORLD_OK, 9, 0xb);
 }
 
 TEST(the_same_epoch_with_another_token_is_refused)
 {
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xc);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xc);
     expect(WORLD_FAIL, 9, 0xb);
 }
 
-TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
+TEST(malformed_token_is_unknown_and_left_unchanged)
 {
     char path[128], longest[3000] = "";
 
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 9, 0xb);
     snprintf(path, sizeof path, "%s/mail@server01", directory);
-    fixture_file(&f, "marks/mail@server01", 0600, "999999999999999999 000000000000000a\n");
-    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
-    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN); /* no epoch could come after it */
-    fixture_file(&f, "marks/mail@server01", 0600, "x7 a\n");
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
+    fixture_write_file(&f, "marks/mail@server01", 0600, "999999999999999999 000000000000000a\n");
+    run_token_request(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
+    ck_assert_int_eq(a.outcome, WORLD_UNKNOWN); /* the epoch could not be incremented */
+    fixture_write_file(&f, "marks/mail@server01", 0600, "x7 a\n");
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "marks/mail@server01 holds no fencing token"));
-    ck_assert_str_eq(fixture_text(&f, "marks/mail@server01"), "x7 a\n");
+    ck_assert_str_eq(fixture_read_file(&f, "marks/mail@server01"), "x7 a\n");
     memset(longest, 'a', sizeof longest - 2);
     longest[sizeof longest - 2] = '\n';
     memcpy(longest, "10 ", 3);
-    fixture_file(&f, "marks/mail@server01", 0600, longest);
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
+    fixture_write_file(&f, "marks/mail@server01", 0600, longest);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
-    fixture_file(&f, "marks/mail@server01", 0600, "");
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
+    fixture_write_file(&f, "marks/mail@server01", 0600, "");
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
 
-TEST(a_directory_that_can_t_be_made_says_nothing)
+TEST(unusable_token_directory_is_unknown)
 {
-    fixture_file(&f, "marks", 0600, "in the way");
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 1, 0xa);
+    fixture_write_file(&f, "marks", 0600, "in the way");
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 1, 0xa);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     directory[0] = '\0';
-    ask(WORLD_FENCING_TOKEN_WRITE, "mail", 1, 0xa);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, "mail", 1, 0xa);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, "group mail keeps no fencing tokens");
 }
 
-/* As after a change of the ssh user. Root may enter any directory, so it asks as somebody else. */
-TEST(a_token_that_the_user_may_not_see_is_not_missing)
+/* Happens after a change of the ssh user. Root can enter any directory, so the test drops
+ * privileges. */
+TEST(unreadable_token_is_not_treated_as_missing)
 {
     bool root = geteuid() == 0;
 
     ck_assert_int_eq(mkdir(directory, 0), 0);
     ck_assert(!root || setresuid(65534, 65534, 0) == 0);
-    ask(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
+    run_token_request(WORLD_FENCING_TOKEN_READ, "mail", 0, 0);
     ck_assert(!root || setresuid(0, 0, 0) == 0);
     ck_assert_int_eq(chmod(directory, 0700), 0);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
@@ -176,7 +178,7 @@ TEST(a_token_that_the_user_may_not_see_is_not_missing)
 static int64_t won;
 static int ended;
 
-static void race_ends(void *arg, uint64_t request, const struct world_result *result)
+static void on_write_done(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)arg;
     (void)request;
@@ -184,13 +186,13 @@ static void race_ends(void *arg, uint64_t request, const struct world_result *re
     won += result->outcome == WORLD_OK;
 }
 
-static bool all_ended(void *arg)
+static bool have_all_ended(void *arg)
 {
     (void)arg;
     return ended == 8;
 }
 
-TEST(of_several_that_mark_one_epoch_exactly_one_wins)
+TEST(exactly_one_concurrent_write_of_an_epoch_wins)
 {
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
@@ -202,19 +204,19 @@ TEST(of_several_that_mark_one_epoch_exactly_one_wins)
     request.u.fencing_token.epoch = 3;
     for (i = 0; i < 8; i++) {
         request.u.fencing_token.token = (uint64_t)i + 1;
-        world_start(f.world, &request, race_ends, NULL);
+        world_start_io_request(f.world, &request, on_write_done, NULL);
     }
-    fixture_until(&f, all_ended, NULL);
+    fixture_run_until(&f, have_all_ended, NULL);
     ck_assert_int_eq(won, 1);
 }
 
-TEST(a_world_ends_while_a_mark_is_asked_for)
+TEST(world_can_be_freed_during_a_token_request)
 {
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
 
     request.u.fencing_token.node = "server01";
-    world_start(f.world, &request, keep, NULL);
+    world_start_io_request(f.world, &request, store_result, NULL);
     live_free(f.world);
     f.world = NULL;
 }

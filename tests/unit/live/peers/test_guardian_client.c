@@ -1,4 +1,4 @@
-/* Requests to the guardian, from a live world that starts one. */
+/* Tests the live world's requests to the guardian, which the world starts on demand. */
 #include "fixtures/live_fixture.h"
 #include "system/guardian/protocol.h"
 #include "unit.h"
@@ -40,7 +40,7 @@ static void setup(void)
     fixture_begin(&f);
 }
 
-/* Of the guardian that listens; 0: none. */
+/* Returns the PID of the guardian that listens on the socket, or 0. */
 static pid_t guardian_pid(void)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
@@ -56,7 +56,7 @@ static pid_t guardian_pid(void)
     return who.pid;
 }
 
-static bool are_gone(void *arg)
+static bool are_processes_gone(void *arg)
 {
     const long *pids = arg;
 
@@ -65,7 +65,7 @@ static bool are_gone(void *arg)
 
 static void kill_guardian(void)
 {
-    long pids[2] = {guardian_pid(), 0}; /* the guardian, and what writes its log into the folder */
+    long pids[2] = {guardian_pid(), 0}; /* the guardian and its log writer */
     char path[96];
     FILE *file;
 
@@ -81,20 +81,20 @@ static void kill_guardian(void)
         fclose(file);
     }
     kill((pid_t)pids[0], SIGKILL);
-    fixture_until(&f, are_gone, pids);
+    fixture_run_until(&f, are_processes_gone, pids);
 }
 
 static void teardown(void)
 {
     struct world *world = f.world;
 
-    f.world = NULL; /* or it would start another guardian */
+    f.world = NULL; /* otherwise the world would start another guardian */
     live_free(world);
     kill_guardian();
-    fixture_down(&f);
+    fixture_tear_down(&f);
 }
 
-static struct answer ask(enum world_guard_op op, int64_t until_ms)
+static struct answer send_to_guardian(enum world_guard_op op, int64_t until_ms)
 {
     struct world_request request = {.kind = WORLD_GUARD, .timeout_ms = 20000, .group = "mail"};
     static struct answer answer;
@@ -103,7 +103,7 @@ static struct answer ask(enum world_guard_op op, int64_t until_ms)
     request.u.guard.stop_list = script;
     request.u.guard.until_ms = until_ms;
     request.u.guard.epoch = 3;
-    fixture_ask(&f, &request, &answer);
+    fixture_run_request(&f, &request, &answer);
     answer_fini(&answer);
     return answer;
 }
@@ -111,36 +111,36 @@ static struct answer ask(enum world_guard_op op, int64_t until_ms)
 static bool has_stopped(void *arg)
 {
     (void)arg;
-    return fixture_has(&f, "stopped");
+    return fixture_has_file(&f, "stopped");
 }
 
 FIXTURE(.set_up = setup, .tear_down = teardown)
 
-TEST(a_guardian_is_started_where_there_is_none)
+TEST(guardian_is_started_on_demand)
 {
-    struct answer answer = ask(WORLD_GUARD_ASK, 0);
+    struct answer answer = send_to_guardian(WORLD_GUARD_ASK, 0);
 
     ck_assert_msg(answer.outcome == WORLD_FAIL, "%s", answer.detail);
     ck_assert_str_eq(answer.detail, "not armed");
-    answer = ask(WORLD_GUARD_ARM, now_ms() + FAR_MS);
+    answer = send_to_guardian(WORLD_GUARD_ARM, now_ms() + FAR_MS);
     ck_assert_msg(answer.outcome == WORLD_OK, "%s", answer.detail);
-    answer = ask(WORLD_GUARD_ASK, 0);
+    answer = send_to_guardian(WORLD_GUARD_ASK, 0);
     ck_assert_int_eq(answer.outcome, WORLD_OK);
     ck_assert_str_eq(answer.detail, "armed, epoch 3");
-    ck_assert_int_eq(ask(WORLD_GUARD_DISARM, 0).outcome, WORLD_OK);
-    ck_assert_int_eq(ask(WORLD_GUARD_ASK, 0).outcome, WORLD_FAIL);
-    ck_assert(!fixture_has(&f, "stopped"));
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_DISARM, 0).outcome, WORLD_OK);
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_ASK, 0).outcome, WORLD_FAIL);
+    ck_assert(!fixture_has_file(&f, "stopped"));
 }
 
-TEST(it_runs_the_stop_list)
+TEST(guardian_runs_the_stop_list_at_the_deadline)
 {
     struct answer answer;
 
-    ask(WORLD_GUARD_ASK, 0); /* it is there */
-    ck_assert_int_eq(ask(WORLD_GUARD_ARM, now_ms() + 2000).outcome, WORLD_OK);
-    fixture_until(&f, has_stopped, NULL);
+    send_to_guardian(WORLD_GUARD_ASK, 0); /* starts the guardian */
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_ARM, now_ms() + 2000).outcome, WORLD_OK);
+    fixture_run_until(&f, has_stopped, NULL);
     do {
-        answer = ask(WORLD_GUARD_ASK, 0);
+        answer = send_to_guardian(WORLD_GUARD_ASK, 0);
         ck_assert_int_eq(answer.outcome, WORLD_FAIL);
     } while (strstr(answer.detail, "is stopping") != NULL);
     ck_assert_ptr_nonnull(strstr(answer.detail, "stopped the service"));
@@ -150,49 +150,49 @@ TEST(it_runs_the_stop_list)
 TEST_EACH(a_changed_stop_list_reaches_the_guardian, 2)
 {
     snprintf(script, sizeof script, "true");
-    ask(WORLD_GUARD_ARM, now_ms() + FAR_MS);
+    send_to_guardian(WORLD_GUARD_ARM, now_ms() + FAR_MS);
     snprintf(script, sizeof script, "touch %s/stopped", f.dir);
-    ask(WORLD_GUARD_ARM, now_ms() + FAR_MS);
+    send_to_guardian(WORLD_GUARD_ARM, now_ms() + FAR_MS);
     if (_i == 1) {
         kill_guardian();
     }
-    ask(WORLD_GUARD_ARM, now_ms() - 1);
-    fixture_until(&f, has_stopped, NULL);
+    send_to_guardian(WORLD_GUARD_ARM, now_ms() - 1);
+    fixture_run_until(&f, has_stopped, NULL);
 }
 
-TEST(a_restarted_daemon_finds_it_armed)
+TEST(restarted_daemon_finds_the_guardian_armed)
 {
     int64_t until_ms = now_ms() + FAR_MS;
     pid_t before;
 
-    ck_assert_int_eq(ask(WORLD_GUARD_ARM, until_ms).outcome, WORLD_OK);
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_ARM, until_ms).outcome, WORLD_OK);
     before = guardian_pid();
     live_free(f.world);
     event_base_free(f.base);
     fixture_begin(&f);
-    ck_assert_int_eq(ask(WORLD_GUARD_ASK, 0).outcome, WORLD_OK);
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_ASK, 0).outcome, WORLD_OK);
     ck_assert_int_eq(guardian_pid(), before);
 }
 
-TEST(a_restarted_daemon_logs_what_was_done_for_it)
+TEST(restarted_daemon_logs_a_stop_by_the_guardian)
 {
     char path[96];
 
-    ask(WORLD_GUARD_ARM, now_ms() - 1);
-    fixture_until(&f, has_stopped, NULL);
+    send_to_guardian(WORLD_GUARD_ARM, now_ms() - 1);
+    fixture_run_until(&f, has_stopped, NULL);
     live_free(f.world);
     event_base_free(f.base);
     snprintf(path, sizeof path, "%s/errors", f.dir);
     ck_assert_ptr_nonnull(freopen(path, "we", stderr));
     f.config.log_level = WORLD_ALERT;
     fixture_begin(&f);
-    while (strstr(ask(WORLD_GUARD_ASK, 0).detail, "is stopping") != NULL) {
+    while (strstr(send_to_guardian(WORLD_GUARD_ASK, 0).detail, "is stopping") != NULL) {
     }
     live_free(f.world);
     event_base_free(f.base);
     ck_assert_msg(
-        strstr(fixture_text(&f, "errors"), "the guardian stopped the service") != NULL, "%s",
-        fixture_text(&f, "errors"));
+        strstr(fixture_read_file(&f, "errors"), "the guardian stopped the service") != NULL, "%s",
+        fixture_read_file(&f, "errors"));
     fixture_begin(&f);
 }
 
@@ -201,82 +201,83 @@ TEST(a_guardian_that_dies_is_replaced_and_armed_again)
     struct answer answer;
     pid_t before;
 
-    ck_assert_int_eq(ask(WORLD_GUARD_ARM, now_ms() + FAR_MS).outcome, WORLD_OK);
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_ARM, now_ms() + FAR_MS).outcome, WORLD_OK);
     before = guardian_pid();
     kill_guardian();
-    answer = ask(WORLD_GUARD_ASK, 0);
+    answer = send_to_guardian(WORLD_GUARD_ASK, 0);
     ck_assert_msg(answer.outcome == WORLD_OK, "%s", answer.detail);
     ck_assert_int_ne(guardian_pid(), before);
-    ck_assert_int_eq(ask(WORLD_GUARD_DISARM, 0).outcome, WORLD_OK);
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_DISARM, 0).outcome, WORLD_OK);
     kill_guardian();
-    ck_assert_int_eq(ask(WORLD_GUARD_ASK, 0).outcome, WORLD_FAIL);
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_ASK, 0).outcome, WORLD_FAIL);
 }
 
-TEST(a_frozen_guardian_is_no_answer)
+TEST(request_to_a_frozen_guardian_is_unknown)
 {
     struct world_request request = {.kind = WORLD_GUARD, .timeout_ms = 100, .group = "mail"};
     struct answer answer = {0};
     pid_t pid;
 
-    ask(WORLD_GUARD_ASK, 0);
+    send_to_guardian(WORLD_GUARD_ASK, 0);
     pid = guardian_pid();
     kill(pid, SIGSTOP);
     request.u.guard.op = WORLD_GUARD_ARM;
     request.u.guard.stop_list = script;
     request.u.guard.until_ms = now_ms() + FAR_MS;
     for (int i = 0; i < 3; i++) {
-        fixture_ask(&f, &request, &answer);
+        fixture_run_request(&f, &request, &answer);
         ck_assert_int_eq(answer.outcome, WORLD_UNKNOWN);
     }
     answer_fini(&answer);
     kill(pid, SIGCONT);
-    ck_assert_int_eq(ask(WORLD_GUARD_ARM, now_ms() + FAR_MS).outcome, WORLD_OK);
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_ARM, now_ms() + FAR_MS).outcome, WORLD_OK);
 }
 
-TEST(armed_too_late_is_a_no)
+TEST(arming_after_the_deadline_fails)
 {
-    struct answer answer = ask(WORLD_GUARD_ARM, now_ms() - 1);
+    struct answer answer = send_to_guardian(WORLD_GUARD_ARM, now_ms() - 1);
 
     ck_assert_int_eq(answer.outcome, WORLD_FAIL);
     ck_assert_ptr_nonnull(strstr(answer.detail, "too late"));
-    fixture_until(&f, has_stopped, NULL);
+    fixture_run_until(&f, has_stopped, NULL);
 }
 
-TEST(a_watchdog_that_is_not_there_is_a_no)
+TEST(arming_with_a_missing_watchdog_fails)
 {
     struct answer answer;
 
     peers.watchdog = nowhere;
     peers.times.watchdog_ms = 2000;
-    answer = ask(WORLD_GUARD_ARM, now_ms() + FAR_MS);
+    answer = send_to_guardian(WORLD_GUARD_ARM, now_ms() + FAR_MS);
     ck_assert_int_eq(answer.outcome, WORLD_FAIL);
     ck_assert_ptr_nonnull(strstr(answer.detail, "watchdog can't be opened"));
-    ck_assert_int_eq(ask(WORLD_GUARD_ASK, 0).outcome, WORLD_OK); /* armed all the same */
-    ask(WORLD_GUARD_DISARM, 0);
+    ck_assert_int_eq(
+        send_to_guardian(WORLD_GUARD_ASK, 0).outcome, WORLD_OK); /* armed despite the error */
+    send_to_guardian(WORLD_GUARD_DISARM, 0);
     peers.watchdog = NULL;
     live_set_config(f.world, &f.config);
-    ck_assert_int_eq(ask(WORLD_GUARD_ARM, now_ms() + FAR_MS).outcome, WORLD_OK);
+    ck_assert_int_eq(send_to_guardian(WORLD_GUARD_ARM, now_ms() + FAR_MS).outcome, WORLD_OK);
 }
 
-TEST(without_a_guardian_in_the_configuration_there_is_none)
+TEST(request_without_a_configured_guardian_is_unknown)
 {
     struct answer answer;
 
     peers.guardian = false;
-    answer = ask(WORLD_GUARD_ASK, 0);
+    answer = send_to_guardian(WORLD_GUARD_ASK, 0);
     ck_assert_int_eq(answer.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(answer.detail, "no guardian is configured");
 }
 
-TEST(a_program_that_does_not_start_is_named)
+TEST(guardian_start_failure_is_reported)
 {
     struct world_request request = {.kind = WORLD_GUARD, .timeout_ms = 2000, .group = "mail"};
     struct answer answer = {0};
 
     ck_assert_int_eq(setenv("BATON_GUARDIAN", "/bin/false", 1), 0);
     request.u.guard.op = WORLD_GUARD_ASK;
-    fixture_ask(&f, &request, &answer);
+    fixture_run_request(&f, &request, &answer);
     ck_assert_int_eq(answer.outcome, WORLD_UNKNOWN);
-    ck_assert_ptr_nonnull(strstr(answer.detail, "no guardian could be started: exit 1"));
+    ck_assert_ptr_nonnull(strstr(answer.detail, "baton-guardian could not be started: exit 1"));
     answer_fini(&answer);
 }

@@ -20,25 +20,25 @@ static struct answer a;
 static struct sshd sshd;
 static struct config_group group;
 
-static void up(void)
+static void set_up(void)
 {
     fixture_prepare(&f);
-    sshd_keys(&sshd, f.dir);
+    sshd_create_keys(&sshd, f.dir);
     sshd_begin(&sshd, "host");
-    sshd_group(&sshd, &group);
+    sshd_init_group(&sshd, &group);
     f.config.n_groups = 1;
     f.config.group = &group;
     fixture_begin(&f);
 }
 
-static void down(void)
+static void tear_down(void)
 {
     answer_fini(&a);
     sshd_kill(&sshd);
-    fixture_down(&f);
+    fixture_tear_down(&f);
 }
 
-static struct world_request remote(const char *const *argv, int64_t timeout_ms)
+static struct world_request make_request(const char *const *argv, int64_t timeout_ms)
 {
     struct world_request request = {.kind = WORLD_EXEC, .group = "mail", .timeout_ms = timeout_ms};
 
@@ -48,40 +48,40 @@ static struct world_request remote(const char *const *argv, int64_t timeout_ms)
     return request;
 }
 
-static void ask(const char *script, int64_t timeout_ms)
+static void run_script(const char *script, int64_t timeout_ms)
 {
     const char *argv[] = {"sh", "-c", script, NULL};
-    struct world_request request = remote(argv, timeout_ms);
+    struct world_request request = make_request(argv, timeout_ms);
 
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
 }
 
 static bool has_socket(void *arg)
 {
-    return fixture_has(&f, arg);
+    return fixture_has_file(&f, arg);
 }
 
-/* The master is there as soon as its socket is. */
-static void ask_until_master(char *socket)
+/* Runs a command and waits for the ssh master, which is ready once its control socket exists. */
+static void wait_for_master(char *socket)
 {
-    ask("exit 0", 20000);
+    run_script("exit 0", 20000);
     ck_assert_msg(a.outcome == WORLD_OK, "%s / %s", a.detail, a.err);
-    fixture_until(&f, has_socket, socket);
+    fixture_run_until(&f, has_socket, socket);
 }
 
-/* The client's port. */
-static long connection(void)
+/* Returns the client's TCP port as sshd sees it, which identifies the connection. */
+static long get_client_port(void)
 {
-    ask("echo $SSH_CONNECTION", 20000);
+    run_script("echo $SSH_CONNECTION", 20000);
     ck_assert_msg(a.outcome == WORLD_OK, "%s / %s", a.detail, a.err);
     return strtol(strchr(a.out, ' '), NULL, 10);
 }
 
-FIXTURE(.set_up = up, .tear_down = down, .obstacle = sshd_missing)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .obstacle = sshd_skip_reason)
 
 TEST(output_errors_and_exit_code_come_back)
 {
-    ask("echo out; echo 'no such mailbox' >&2; exit 3", 20000);
+    run_script("echo out; echo 'no such mailbox' >&2; exit 3", 20000);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
     ck_assert_int_eq(a.code, 3);
     ck_assert_str_eq(a.out, "out\n");
@@ -89,7 +89,7 @@ TEST(output_errors_and_exit_code_come_back)
     ck_assert_str_eq(a.detail, "exit 3: no such mailbox");
 }
 
-TEST(hostile_words_arrive_as_they_are)
+TEST(hostile_arguments_arrive_unchanged)
 {
     const char *argv[] = {
         "printf",
@@ -107,9 +107,9 @@ TEST(hostile_words_arrive_as_they_are)
         "\xc3\xbc \x80",
         "&",
         NULL};
-    struct world_request request = remote(argv, 20000);
+    struct world_request request = make_request(argv, 20000);
 
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_str_eq(
         a.out, "a b|$(touch /tmp/x)`id`|'; exit 9; '|\"\\|*||-n|~|a\nb|!!|\xc3\xbc \x80|&|");
@@ -118,29 +118,29 @@ TEST(hostile_words_arrive_as_they_are)
 TEST(input_goes_in_and_comes_out_again)
 {
     const char *argv[] = {"cat", NULL};
-    struct world_request request = remote(argv, 20000);
+    struct world_request request = make_request(argv, 20000);
     char input[3000];
 
     memset(input, 'x', sizeof input);
     request.u.exec.input = input;
     request.u.exec.input_len = sizeof input;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_uint_eq(a.out_len, sizeof input);
 }
 
 TEST(a_program_that_the_node_does_not_have_is_unknown)
 {
     const char *argv[] = {"no-such-program", NULL};
-    struct world_request request = remote(argv, 20000);
+    struct world_request request = make_request(argv, 20000);
 
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, 127);
 }
 
 TEST(death_by_a_signal_is_unknown)
 {
-    ask("kill -KILL $$", 20000);
+    run_script("kill -KILL $$", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
 
@@ -160,25 +160,25 @@ static void count_down(void *arg, uint64_t request, const struct world_result *r
 TEST(more_commands_at_once_than_a_connection_allows_all_succeed)
 {
     const char *argv[] = {"sleep", "0.5", NULL};
-    struct world_request request = remote(argv, 30000);
+    struct world_request request = make_request(argv, 30000);
     int waiting = 20, i;
 
-    ask_until_master((char *)"ssh-1");
+    wait_for_master((char *)"ssh-1");
     for (i = 0; i < 20; i++) {
-        world_start(f.world, &request, count_down, &waiting);
+        world_start_io_request(f.world, &request, count_down, &waiting);
     }
-    fixture_until(&f, is_zero, &waiting);
+    fixture_run_until(&f, is_zero, &waiting);
 }
 
-TEST(what_ssh_says_is_understood_even_where_no_output_is_kept)
+TEST(ssh_errors_are_parsed_even_if_no_output_is_kept)
 {
     const char *argv[] = {"true", NULL};
-    struct world_request request = remote(argv, 20000);
+    struct world_request request = make_request(argv, 20000);
 
     sshd_kill(&sshd);
     sshd_begin(&sshd, "host-other");
     request.u.exec.output_max = 0;
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_ptr_nonnull(strstr(a.detail, "host key of server01 has changed"));
 }
 
@@ -186,50 +186,50 @@ TEST(commands_share_one_connection)
 {
     long first;
 
-    ask_until_master((char *)"ssh-1");
-    first = connection();
-    ck_assert_int_eq(connection(), first);
-    ck_assert_int_eq(connection(), first);
+    wait_for_master((char *)"ssh-1");
+    first = get_client_port();
+    ck_assert_int_eq(get_client_port(), first);
+    ck_assert_int_eq(get_client_port(), first);
 }
 
 TEST(the_master_ends_with_the_world)
 {
-    ask_until_master((char *)"ssh-1");
+    wait_for_master((char *)"ssh-1");
     live_free(f.world);
     f.world = NULL;
-    ck_assert(!fixture_has(&f, "ssh-1")); /* fixture_down sees that no process is left */
+    ck_assert(!fixture_has_file(&f, "ssh-1")); /* fixture_tear_down checks for leftover processes */
 }
 
-TEST(a_changed_host_key_is_said_and_says_what_to_do)
+TEST(changed_host_key_is_reported_with_advice)
 {
     char wanted[512];
 
     sshd_kill(&sshd);
     sshd_begin(&sshd, "host-other");
-    ask("exit 0", 20000);
+    run_script("exit 0", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, -1);
     snprintf(
         wanted, sizeof wanted,
-        "host key of server01 has changed: it was reinstalled, or somebody intercepts the "
-        "connection; when "
-        "you know which, fix known_hosts %s (ssh-keygen -R [127.0.0.1]:%d -f %s)",
+        "host key of server01 has changed: the node was reinstalled, or the connection is being "
+        "intercepted. Verify the key, then update known_hosts %s (ssh-keygen -R [127.0.0.1]:%d -f "
+        "%s)",
         group.node[0].ssh.known_hosts, sshd.port, group.node[0].ssh.known_hosts);
     ck_assert_str_eq(a.detail, wanted);
 }
 
 TEST(an_unknown_host_key_is_refused)
 {
-    fixture_file(&f, "known_hosts", 0600, "");
-    ask("touch /tmp/never", 20000);
+    fixture_write_file(&f, "known_hosts", 0600, "");
+    run_script("touch /tmp/never", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "host key of server01 is not known; check it and add"));
 }
 
-TEST(a_wrong_key_is_unknown_and_asks_nobody)
+TEST(wrong_client_key_is_unknown_and_does_not_prompt)
 {
     strcat(group.node[0].ssh.identity, "-other");
-    ask("exit 0", 20000);
+    run_script("exit 0", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "server01 refused the login: "));
     ck_assert_ptr_nonnull(strstr(a.detail, group.node[0].ssh.identity));
@@ -238,7 +238,7 @@ TEST(a_wrong_key_is_unknown_and_asks_nobody)
 TEST(a_node_without_sshd_is_unknown)
 {
     sshd_kill(&sshd);
-    ask("exit 0", 20000);
+    run_script("exit 0", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "ssh to server01 failed: "));
     ck_assert_ptr_nonnull(strstr(a.detail, "Connection refused"));
@@ -248,10 +248,10 @@ TEST(a_node_without_sshd_is_unknown)
 static bool is_running(void *arg)
 {
     (void)arg;
-    return fixture_has(&f, "running");
+    return fixture_has_file(&f, "running");
 }
 
-static void begin_long(const char *rest, int64_t timeout_ms)
+static void start_long_command(const char *rest, int64_t timeout_ms)
 {
     static char script[512];
     static const char *argv[] = {"sh", "-c", script, NULL};
@@ -260,26 +260,26 @@ static void begin_long(const char *rest, int64_t timeout_ms)
     snprintf(
         script, sizeof script, "echo $$ >%s/new; mv %s/new %s/running; %s", f.dir, f.dir, f.dir,
         rest);
-    request = remote(argv, timeout_ms);
-    world_start(f.world, &request, answer_keep, &a);
-    fixture_until(&f, is_running, NULL);
+    request = make_request(argv, timeout_ms);
+    world_start_io_request(f.world, &request, answer_store, &a);
+    fixture_run_until(&f, is_running, NULL);
 }
 
 TEST(sshd_killed_in_mid_command_is_unknown_and_the_next_call_works)
 {
     struct answer next = {0};
     const char *argv[] = {"true", NULL};
-    struct world_request request = remote(argv, 20000);
+    struct world_request request = make_request(argv, 20000);
 
-    ask_until_master((char *)"ssh-1");
+    wait_for_master((char *)"ssh-1");
     a.count = 0;
-    begin_long("sleep 600", 600000);
+    start_long_command("sleep 600", 600000);
     sshd_kill(&sshd);
     fixture_wait(&f, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(a.code, -1);
     sshd_begin(&sshd, "host");
-    fixture_ask(&f, &request, &next);
+    fixture_run_request(&f, &request, &next);
     ck_assert_msg(next.outcome == WORLD_OK, "%s / %s", next.detail, next.err);
     answer_fini(&next);
 }
@@ -289,46 +289,46 @@ static bool is_gone(void *arg)
     return process_is_gone(*(const long *)arg);
 }
 
-TEST(a_command_without_end_is_ended_on_the_node_too)
+TEST(timed_out_command_is_killed_on_the_node)
 {
     long pid;
 
-    ask_until_master((char *)"ssh-1");
+    wait_for_master((char *)"ssh-1");
     a.count = 0;
-    begin_long("sleep 600", 6000);
-    pid = strtol(fixture_text(&f, "running"), NULL, 10);
+    start_long_command("sleep 600", 6000);
+    pid = strtol(fixture_read_file(&f, "running"), NULL, 10);
     ck_assert(!process_is_gone(pid));
     fixture_wait(&f, &a);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_ptr_nonnull(strstr(a.detail, "timed out after 6 s"));
-    fixture_until(&f, is_gone, &pid);
+    fixture_run_until(&f, is_gone, &pid);
 }
 
-TEST(a_command_by_the_master_takes_no_process_here)
+TEST(multiplexed_command_needs_no_local_process)
 {
     char command[128];
     struct answer count = {0};
 
-    ask_until_master((char *)"ssh-1");
+    wait_for_master((char *)"ssh-1");
     a.count = 0;
-    begin_long("sleep 1; echo done", 30000);
+    start_long_command("sleep 1; echo done", 30000);
     snprintf(command, sizeof command, "pgrep -c -x -P %ld ssh", (long)getpid());
-    fixture_sh(&f, command, 20000, &count);
+    fixture_run_shell(&f, command, 20000, &count);
     ck_assert_str_eq(count.out, "1\n"); /* the master */
     answer_fini(&count);
     fixture_wait(&f, &a);
     ck_assert_str_eq(a.out, "done\n");
 }
 
-static void on_false_master(
+static void on_fake_master_accept(
     struct evconnlistener *listener, evutil_socket_t fd, struct sockaddr *from, int len, void *arg)
 {
-    const struct iovec *says = arg;
+    const struct iovec *reply = arg;
 
     (void)listener;
     (void)from;
     (void)len;
-    ck_assert_int_eq(send(fd, says->iov_base, says->iov_len, MSG_NOSIGNAL), (int)says->iov_len);
+    ck_assert_int_eq(send(fd, reply->iov_base, reply->iov_len, MSG_NOSIGNAL), (int)reply->iov_len);
     close(fd);
 }
 
@@ -341,13 +341,13 @@ static const struct iovec no_sessions[] = {
     {noise, sizeof noise},
 };
 
-/* The next command needs a new session. */
+/* Keeps the current session busy, so that the next command needs a new one. */
 static void occupy_session(void)
 {
-    begin_long("sleep 600", 600000);
+    start_long_command("sleep 600", 600000);
 }
 
-/* Once there is one. */
+/* Starts an ssh master and replaces its control socket with a fake listener. */
 static struct evconnlistener *replace_master(evconnlistener_cb on_accept, void *arg)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -363,11 +363,12 @@ static struct evconnlistener *replace_master(evconnlistener_cb on_accept, void *
     return listener;
 }
 
-TEST_EACH(a_master_that_opens_no_session_is_gone_round, 3)
+TEST_EACH(master_that_opens_no_session_is_bypassed, 3)
 {
-    struct evconnlistener *listener = replace_master(on_false_master, (void *)&no_sessions[_i]);
+    struct evconnlistener *listener =
+        replace_master(on_fake_master_accept, (void *)&no_sessions[_i]);
 
-    ask("cat; echo by itself", 20000);
+    run_script("cat; echo by itself", 20000);
     ck_assert_msg(a.outcome == WORLD_OK, "%s / %s", a.detail, a.err);
     ck_assert_str_eq(a.out, "by itself\n");
     evconnlistener_free(listener);
@@ -377,12 +378,12 @@ TEST(a_slow_command_does_not_end_others_on_its_connection)
 {
     struct answer slow = {0};
     const char *argv[] = {"sleep", "600", NULL};
-    struct world_request request = remote(argv, 1500);
+    struct world_request request = make_request(argv, 1500);
 
-    ask_until_master((char *)"ssh-1");
+    wait_for_master((char *)"ssh-1");
     a.count = 0;
-    begin_long("sleep 4; echo done", 30000);
-    fixture_ask(&f, &request, &slow);
+    start_long_command("sleep 4; echo done", 30000);
+    fixture_run_request(&f, &request, &slow);
     ck_assert_int_eq(slow.outcome, WORLD_UNKNOWN);
     answer_fini(&slow);
     fixture_wait(&f, &a);
@@ -392,29 +393,29 @@ TEST(a_slow_command_does_not_end_others_on_its_connection)
 
 TEST(a_connection_outlives_a_reload)
 {
-    long first = connection();
+    long first = get_client_port();
 
     live_set_config(f.world, &f.config);
     occupy_session();
-    ck_assert_int_eq(connection(), first);
+    ck_assert_int_eq(get_client_port(), first);
 }
 
 TEST(a_reload_with_another_login_takes_another_connection)
 {
-    long first = connection();
+    long first = get_client_port();
 
     group.node[0].ssh.user = NULL;
     live_set_config(f.world, &f.config);
-    ck_assert_int_ne(connection(), first);
-    ck_assert(!fixture_has(&f, "ssh-1"));
+    ck_assert_int_ne(get_client_port(), first);
+    ck_assert(!fixture_has_file(&f, "ssh-1"));
 }
 
 TEST(each_group_has_its_own_login)
 {
     static struct config_group groups[3];
     struct world_request request =
-        remote((const char *[]){"printenv", "SSH_CONNECTION", NULL}, 20000);
-    long first = connection();
+        make_request((const char *[]){"printenv", "SSH_CONNECTION", NULL}, 20000);
+    long first = get_client_port();
 
     groups[0] = groups[1] = groups[2] = group;
     groups[0].name = (char *)"other";
@@ -424,12 +425,12 @@ TEST(each_group_has_its_own_login)
     f.config.n_groups = 3;
     live_set_config(f.world, &f.config);
     request.group = "other";
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_ptr_nonnull(strstr(a.detail, "refused the login"));
     request.group = "same";
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
     ck_assert_int_eq(strtol(strchr(a.out, ' '), NULL, 10), first);
-    ck_assert_int_eq(connection(), first);
+    ck_assert_int_eq(get_client_port(), first);
 }
 
 TEST(a_state_directory_may_be_too_long_for_a_socket)
@@ -439,38 +440,38 @@ TEST(a_state_directory_may_be_too_long_for_a_socket)
     snprintf(directory, sizeof directory, "%s/%0100d", f.dir, 0);
     ck_assert_int_eq(mkdir(directory, 0700), 0);
     f.config.state_directory = directory;
-    connection();
+    get_client_port();
 }
 
 FIXTURE()
 
-TEST(quoting_keeps_every_word_whole)
+TEST(quoting_preserves_every_argument)
 {
     const char *argv[] = {"it's", "", "a b", NULL};
     const char *none[] = {NULL};
-    char *line = ssh_quote(argv);
+    char *line = ssh_shell_quote_argv(argv);
 
     ck_assert_str_eq(line, "'it'\\''s' '' 'a b'");
     free(line);
-    line = ssh_quote(none);
+    line = ssh_shell_quote_argv(none);
     ck_assert_str_eq(line, "");
     free(line);
 }
 
-FIXTURE(.set_up = up, .tear_down = down, .obstacle = sshd_missing)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .obstacle = sshd_skip_reason)
 
 static bool has_no_socket(void *arg)
 {
-    return !fixture_has(&f, arg);
+    return !fixture_has_file(&f, arg);
 }
 
 TEST(a_node_that_is_back_gets_a_master_with_its_first_answer)
 {
-    ask_until_master((char *)"ssh-1");
+    wait_for_master((char *)"ssh-1");
     sshd_kill(&sshd);
-    fixture_until(&f, has_no_socket, (char *)"ssh-1");
+    fixture_run_until(&f, has_no_socket, (char *)"ssh-1");
     sshd_begin(&sshd, "host");
-    ask_until_master((char *)"ssh-2");
+    wait_for_master((char *)"ssh-2");
 }
 
 /* ---- sshd's limits ---- */
@@ -482,22 +483,25 @@ static void restart_sshd(const char *options)
     sshd_begin(&sshd, "host");
 }
 
-static void probe(int64_t timeout_ms, int64_t patience_ms)
+static void probe_ssh(int64_t timeout_ms, int64_t response_timeout_ms)
 {
     struct world_request request = {
-        .kind = WORLD_SSH, .group = "mail", .timeout_ms = timeout_ms, .patience_ms = patience_ms};
+        .kind = WORLD_SSH,
+        .group = "mail",
+        .timeout_ms = timeout_ms,
+        .response_timeout_ms = response_timeout_ms};
 
     request.u.ssh.node = "server01";
-    fixture_ask(&f, &request, &a);
+    fixture_run_request(&f, &request, &a);
 }
 
-static void probe_passes(void)
+static void expect_probe_ok(void)
 {
-    probe(20000, 0);
+    probe_ssh(20000, 0);
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
 }
 
-static int count_in(const char *text, const char *part)
+static int count_substring(const char *text, const char *part)
 {
     int count = 0;
 
@@ -507,13 +511,13 @@ static int count_in(const char *text, const char *part)
     return count;
 }
 
-/* Each connection that sshd has seen was a login that succeeded. Returns their number. */
+/* Asserts that every connection in sshd's log was a successful login. Returns their number. */
 static int count_logins(void)
 {
     const char *log = sshd_read_log(&sshd);
-    int count = count_in(log, "Connection from");
+    int count = count_substring(log, "Connection from");
 
-    ck_assert_msg(count == count_in(log, "Accepted publickey"), "%.3000s", log);
+    ck_assert_msg(count == count_substring(log, "Accepted publickey"), "%.3000s", log);
     return count;
 }
 
@@ -521,9 +525,9 @@ TEST(probes_and_commands_share_one_login)
 {
     restart_sshd("LogLevel VERBOSE");
     for (int i = 0; i < 50; i++) {
-        probe_passes();
+        expect_probe_ok();
     }
-    ask("exit 0", 20000);
+    run_script("exit 0", 20000);
     ck_assert_int_eq(a.outcome, WORLD_OK);
     ck_assert_int_eq(count_logins(), 1);
 }
@@ -533,12 +537,12 @@ TEST(a_login_outlives_the_request_that_began_it)
     restart_sshd("LogLevel VERBOSE");
     sshd_freeze(&sshd);
     for (int i = 0; i < 3; i++) {
-        ask("exit 0", 100);
+        run_script("exit 0", 100);
         ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
         live_set_config(f.world, &f.config);
     }
     sshd_thaw(&sshd);
-    probe_passes();
+    expect_probe_ok();
     ck_assert_int_eq(count_logins(), 1);
 }
 
@@ -548,16 +552,16 @@ static const char *const strict[] = {
 TEST_EACH(many_commands_keep_within_max_startups_and_max_sessions, 3)
 {
     const char *argv[] = {"sleep", "0.1", NULL};
-    struct world_request request = remote(argv, 60000);
+    struct world_request request = make_request(argv, 60000);
     int waiting = 24;
 
     restart_sshd(strict[_i]);
-    probe_passes();
+    expect_probe_ok();
     for (int i = 0; i < 24; i++) {
-        world_start(f.world, &request, count_down, &waiting);
+        world_start_io_request(f.world, &request, count_down, &waiting);
     }
-    fixture_until(&f, is_zero, &waiting);
-    probe_passes();
+    fixture_run_until(&f, is_zero, &waiting);
+    expect_probe_ok();
     ck_assert_ptr_null(strstr(sshd_read_log(&sshd), "MaxStartups"));
 }
 
@@ -566,19 +570,19 @@ TEST(a_refused_login_is_not_repeated_and_the_node_counts_as_alive)
     restart_sshd("LogLevel VERBOSE");
     strcat(group.node[0].ssh.identity, "-other");
     for (int i = 0; i < 5; i++) {
-        probe_passes();
+        expect_probe_ok();
         ck_assert_ptr_nonnull(strstr(a.detail, "sshd answers, but server01 refused the login"));
-        ask("exit 0", 20000);
+        run_script("exit 0", 20000);
         ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
         ck_assert_ptr_nonnull(strstr(a.detail, "(next login within 10 s, or after"));
     }
-    ck_assert_int_eq(count_in(sshd_read_log(&sshd), "Connection from"), 1);
+    ck_assert_int_eq(count_substring(sshd_read_log(&sshd), "Connection from"), 1);
     live_set_config(f.world, &f.config);
-    ask("exit 0", 20000);
-    ask("exit 0", 20000);
+    run_script("exit 0", 20000);
+    run_script("exit 0", 20000);
     ck_assert_ptr_nonnull(strstr(a.detail, "(next login within 60 s, or after"));
     sshd_kill(&sshd);
-    probe(20000, 0);
+    probe_ssh(20000, 0);
     ck_assert_int_eq(a.outcome, WORLD_FAIL);
 }
 
@@ -590,44 +594,44 @@ TEST(a_lack_of_descriptors_is_not_blamed_on_sshd)
     occupy_session();
     ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
     setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, limit.rlim_max});
-    ask("exit 0", 200);
+    run_script("exit 0", 200);
     setrlimit(RLIMIT_NOFILE, &limit);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_str_eq(
-        a.detail, "timed out after 0.2 s, without a session: ssh to server01 failed: on the "
+        a.detail, "timed out after 0.2 s, waiting for a session: ssh to server01 failed: on the "
                   "controller: Too many open files");
-    ask("exit 0", 20000);
+    run_script("exit 0", 20000);
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
-    ck_assert_int_eq(count_in(sshd_read_log(&sshd), "Connection from"), 1);
+    ck_assert_int_eq(count_substring(sshd_read_log(&sshd), "Connection from"), 1);
 }
 
-TEST(a_corrected_known_hosts_ends_the_pause)
+TEST(corrected_known_hosts_ends_the_login_backoff)
 {
-    fixture_file(&f, "known_hosts", 0600, "");
-    ask("exit 0", 20000);
+    fixture_write_file(&f, "known_hosts", 0600, "");
+    run_script("exit 0", 20000);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     restart_sshd(NULL); /* writes the file again */
-    ask("exit 0", 20000);
+    run_script("exit 0", 20000);
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
 }
 
 TEST(the_probe_waits_for_a_slow_sshd)
 {
-    probe_passes();
+    expect_probe_ok();
     sshd_freeze(&sshd);
-    probe(1000, 1500);
+    probe_ssh(1000, 1500);
     ck_assert_msg(a.outcome == WORLD_FAIL, "%s", a.detail);
     ck_assert_str_eq(a.detail, "connected, but no login within 1.5 s");
     sshd_thaw(&sshd);
-    probe_passes();
+    expect_probe_ok();
 }
 
-/* Not after a freeze: a thawed sshd can have a second answer under way, which passes a probe. */
+/* Not after a freeze: a resumed sshd may still send a second answer, which would pass a probe. */
 TEST(the_probe_does_not_wait_for_a_dead_sshd)
 {
-    probe_passes();
+    expect_probe_ok();
     sshd_kill(&sshd);
-    probe(20000, 30000);
+    probe_ssh(20000, 30000);
     ck_assert_msg(a.outcome == WORLD_FAIL, "%s", a.detail);
     ck_assert_msg(strstr(a.detail, "within") == NULL, "%s", a.detail);
 }
@@ -635,29 +639,29 @@ TEST(the_probe_does_not_wait_for_a_dead_sshd)
 TEST(the_keepalive_channel_answers_client_alive_messages)
 {
     restart_sshd("LogLevel VERBOSE\nClientAliveInterval 1\nClientAliveCountMax 1");
-    probe_passes();
-    ask("sleep 3", 20000);
+    expect_probe_ok();
+    run_script("sleep 3", 20000);
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
-    probe_passes();
+    expect_probe_ok();
     ck_assert_int_eq(count_logins(), 1);
 }
 
-/* As when a firewall has forgotten the connection: sshd itself still takes logins. */
+/* Simulates a firewall that has dropped the connection's state: sshd still accepts new logins. */
 TEST(a_connection_that_is_silent_is_replaced_when_a_new_login_succeeds)
 {
-    probe_passes();
-    connection();
+    expect_probe_ok();
+    get_client_port();
     sshd_freeze(&sshd);
     kill(sshd.pid, SIGCONT);
-    probe(400, 20000);
+    probe_ssh(400, 20000);
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
-    ask("exit 0", 4000); /* silence alone would take 6 s */
+    run_script("exit 0", 4000); /* the keepalive timeout would take 6 s */
     ck_assert_msg(a.outcome == WORLD_OK, "%s", a.detail);
 }
 
 TEST(a_command_does_not_wait_for_its_deadline_on_a_silent_connection)
 {
-    begin_long("sleep 600", 20000);
+    start_long_command("sleep 600", 20000);
     sshd_freeze(&sshd);
     fixture_wait(&f, &a);
     ck_assert_msg(strstr(a.detail, "the connection was lost") != NULL, "%s", a.detail);

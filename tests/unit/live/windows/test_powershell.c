@@ -1,4 +1,4 @@
-/* Commands on Windows nodes, by each way that leads there. */
+/* Tests commands on Windows nodes over each transport: WinRM by HTTP and HTTPS, and ssh. */
 #include "fixtures/windows_fixture.h"
 #include "unit.h"
 
@@ -12,7 +12,7 @@
 #define STARTED     "[Diagnostics.Process]::GetCurrentProcess().StartTime.ToFileTime()"
 
 #define RUN(...)                                                                                   \
-    fixture_ask(                                                                                   \
+    fixture_run_request(                                                                           \
         &w.f,                                                                                      \
         (struct world_request[]){                                                                  \
             windows_request((const char *const[]){__VA_ARGS__, NULL}, DEADLINE_MS)},               \
@@ -20,158 +20,158 @@
 
 static struct windows w;
 
-/* All that was opened there is closed: not by a deadline, but by us. */
-static void down(void)
+/* Also asserts that Baton has closed all its shells itself, without relying on a timeout. */
+static void tear_down(void)
 {
-    windows_down(&w, true);
+    windows_tear_down(&w, true);
 }
 
 /* ---- Scripts --------------------------------------------------------------------------------- */
 
-FIXTURE(.tear_down = down, .obstacle = windows_missing)
+FIXTURE(.tear_down = tear_down, .obstacle = windows_skip_reason)
 
-TEST_EACH(output_errors_and_exit_code_come_back, windows_ways())
+TEST_EACH(output_errors_and_exit_code_come_back, windows_count_transports())
 {
-    windows_up(&w, _i, false);
-    windows_ask(&w, "Write-Output 'hällö ☃'; Write-Output 5");
+    windows_set_up(&w, _i, false);
+    windows_run_script(&w, "Write-Output 'hällö ☃'; Write-Output 5");
     WINDOWS_EXPECT(w.a, WORLD_OK, "exit 0");
-    ck_assert_str_eq(w.a.out, "hällö ☃\r\n5\n"); /* Out-String has the line ends of Linux. */
-    windows_ask(
+    ck_assert_str_eq(w.a.out, "hällö ☃\r\n5\n"); /* Out-String uses Linux line endings here. */
+    windows_run_script(
         &w, "[Console]::Out.Write('#baton'); [Console]::Error.WriteLine('ü'); exit 536870999");
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 536870999: ü");
     ck_assert_str_eq(w.a.out, "#baton");
-    windows_ask(&w, "throw 'it went wrong'");
+    windows_run_script(&w, "throw 'it went wrong'");
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 1: it went wrong");
-    windows_ask(&w, "if ( {");
+    windows_run_script(&w, "if ( {");
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 1: ");
-    windows_ask(&w, "try { exit 4 } catch { exit 5 }");
+    windows_run_script(&w, "try { exit 4 } catch { exit 5 }");
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 4");
 }
 
-TEST_EACH(one_process_answers_all_and_each_script_has_its_own_variables, windows_ways())
+TEST_EACH(scripts_share_one_process_but_not_variables, windows_count_transports())
 {
     char first[32];
 
-    windows_up(&w, _i, false);
-    windows_ask(&w, "$left_over = 1; [Console]::Out.Write(\"$PID \" + " STARTED ")");
+    windows_set_up(&w, _i, false);
+    windows_run_script(&w, "$left_over = 1; [Console]::Out.Write(\"$PID \" + " STARTED ")");
     snprintf(first, sizeof first, "%s", w.a.out);
     for (int i = 0; i < 5; i++) {
-        windows_ask(&w, "[Console]::Out.Write(\"$PID$left_over \" + " STARTED "); exit 3");
+        windows_run_script(&w, "[Console]::Out.Write(\"$PID$left_over \" + " STARTED "); exit 3");
         ck_assert_str_eq(w.a.out, first);
     }
 }
 
-TEST_EACH(standard_input_is_the_script_s_own, windows_ways())
+TEST_EACH(each_script_has_its_own_stdin, windows_count_transports())
 {
     struct world_request request = windows_request(
         WINDOWS_SCRIPT("[Console]::Out.Write([Console]::In.ReadToEnd())"), DEADLINE_MS);
     size_t len = 600000;
     char *input = malloc(len);
 
-    windows_up(&w, _i, false);
+    windows_set_up(&w, _i, false);
     for (size_t i = 0; i < len; i++) {
         input[i] = "run 1 2\r\n#\xc3\xbc"[i % 12];
     }
     request.u.exec.input = input;
     request.u.exec.input_len = request.u.exec.output_max = len;
-    fixture_ask(&w.f, &request, &w.a);
+    fixture_run_request(&w.f, &request, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
     ck_assert_uint_eq(w.a.out_len, len);
     ck_assert(memcmp(w.a.out, input, len) == 0);
     free(input);
-    windows_ask(&w, "[Console]::Out.Write([Console]::In.ReadToEnd())");
+    windows_run_script(&w, "[Console]::Out.Write([Console]::In.ReadToEnd())");
     ck_assert_str_eq(w.a.out, "");
 }
 
-TEST_EACH(ten_megabytes_are_cut_and_the_next_answer_is_whole, windows_ways())
+TEST_EACH(ten_megabytes_are_cut_and_the_next_answer_is_whole, windows_count_transports())
 {
-    windows_up(&w, _i, false);
-    windows_ask(
+    windows_set_up(&w, _i, false);
+    windows_run_script(
         &w, "$x = 'x'; while ($x.Length -lt 10000000) { $x += $x }; Write-Output $x; exit 2");
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 2");
     ck_assert_uint_eq(w.a.out_len, 65536);
-    ck_assert(w.a.cut);
-    windows_ask(&w, "[Console]::Out.Write('next')");
+    ck_assert(w.a.truncated);
+    windows_run_script(&w, "[Console]::Out.Write('next')");
     ck_assert_str_eq(w.a.out, "next");
 }
 
-static char heard[256];
+static char streamed[256];
 
-static void hear(void *arg, const char *out, size_t len)
+static void on_output_chunk(void *arg, const char *out, size_t len)
 {
-    size_t used = strlen(heard);
+    size_t used = strlen(streamed);
 
     (void)arg;
-    snprintf(heard + used, sizeof heard - used, "%.*s", (int)len, out);
+    snprintf(streamed + used, sizeof streamed - used, "%.*s", (int)len, out);
 }
 
-static bool has_heard(void *arg)
+static bool has_output(void *arg)
 {
     (void)arg;
-    return heard[0] != '\0';
+    return streamed[0] != '\0';
 }
 
-TEST_EACH(output_is_heard_as_it_comes, windows_ways())
+TEST_EACH(output_is_streamed, windows_count_transports())
 {
     struct world_request request =
         windows_request(WINDOWS_SCRIPT("'drop'; Start-Sleep 600"), DEADLINE_MS);
     uint64_t id;
 
-    windows_up(&w, _i, false);
-    request.u.exec.heard = hear;
-    id = world_start(w.f.world, &request, answer_keep, &w.a);
-    fixture_until(&w.f, has_heard, NULL);
-    ck_assert_mem_eq(heard, "drop", 4);
-    world_cancel(w.f.world, id);
+    windows_set_up(&w, _i, false);
+    request.u.exec.on_output = on_output_chunk;
+    id = world_start_io_request(w.f.world, &request, answer_store, &w.a);
+    fixture_run_until(&w.f, has_output, NULL);
+    ck_assert_mem_eq(streamed, "drop", 4);
+    world_cancel_io_request(w.f.world, id);
     ck_assert_int_eq(w.a.count, 0);
 }
 
-TEST_EACH(a_process_that_is_late_is_replaced, windows_ways())
+TEST_EACH(process_is_replaced_after_a_timeout, windows_count_transports())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), 400);
 
-    windows_up(&w, _i, false);
-    windows_ask(&w, "exit 0");
-    fixture_ask(&w.f, &request, &w.a);
+    windows_set_up(&w, _i, false);
+    windows_run_script(&w, "exit 0");
+    fixture_run_request(&w.f, &request, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "timed out after 0.4 s");
-    windows_until(&w, COUNTS, "0 shells, 0 commands");
-    windows_ask(&w, "exit 0");
+    windows_wait_for(&w, COUNTS, "0 shells, 0 commands");
+    windows_run_script(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
 
-TEST_EACH(variables_and_secrets_are_set_for_one_command, windows_ways())
+TEST_EACH(variables_and_secrets_are_set_for_one_command, windows_count_transports())
 {
     static const char script[] =
         "foreach ($name in @('PLAIN', 'HIDDEN')) { [Console]::Out.Write('<' + "
         "[Environment]::GetEnvironmentVariable($name) + '>') }";
     struct world_request request = windows_request(WINDOWS_SCRIPT(script), DEADLINE_MS);
 
-    windows_up(&w, _i, false);
+    windows_set_up(&w, _i, false);
     request.u.exec.env = &(struct world_pair){"PLAIN", "a=b\n+ü"};
     request.u.exec.secret = &(struct world_pair){"HIDDEN", "windows"};
     request.u.exec.n_env = request.u.exec.n_secrets = 1;
-    fixture_ask(&w.f, &request, &w.a);
+    fixture_run_request(&w.f, &request, &w.a);
     ck_assert_str_eq(w.a.out, "<a=b\n+ü><******>");
-    windows_ask(&w, script);
+    windows_run_script(&w, script);
     ck_assert_str_eq(w.a.out, "<><>");
 }
 
-TEST_EACH(an_order_is_checked_and_runs, windows_ways())
+TEST_EACH(operation_is_checked_and_runs, windows_count_transports())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 6"), DEADLINE_MS);
 
-    windows_up(&w, _i, false);
+    windows_set_up(&w, _i, false);
     request.acts = request.starts = true;
-    request.order = 1;
-    fixture_ask(&w.f, &request, &w.a);
+    request.operation_ms = 1;
+    fixture_run_request(&w.f, &request, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 6");
 }
 
 /* ---- Programs -------------------------------------------------------------------------------- */
 
-TEST_EACH(words_arrive_as_they_are, windows_ways())
+TEST_EACH(arguments_arrive_unchanged, windows_count_transports())
 {
-    windows_up(&w, _i, false);
+    windows_set_up(&w, _i, false);
     RUN("args", "a b", "C:\\Program Files (x86)\\S\\", "\\\\NAS01\\Mail", "a&b|c", "", "ü☃", "^x",
         "it’s");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
@@ -180,28 +180,28 @@ TEST_EACH(words_arrive_as_they_are, windows_ways())
     RUN("fail", "7");
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "exit 7: it went wrong");
     RUN("args", "%PATH%");
-    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "word 2");
+    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "argument 2");
 }
 
-TEST_EACH(a_program_gets_any_bytes, windows_ways())
+TEST_EACH(a_program_gets_any_bytes, windows_count_transports())
 {
     struct world_request request = windows_request((const char *const[]){"cat", NULL}, DEADLINE_MS);
     char input[1000];
 
-    windows_up(&w, _i, false);
+    windows_set_up(&w, _i, false);
     for (size_t i = 0; i < sizeof input; i++) {
         input[i] = (char)(i * 7);
     }
     request.u.exec.input = input;
     request.u.exec.input_len = sizeof input;
-    fixture_ask(&w.f, &request, &w.a);
+    fixture_run_request(&w.f, &request, &w.a);
     ck_assert_uint_eq(w.a.out_len, sizeof input);
     ck_assert_mem_eq(w.a.out, input, sizeof input);
 }
 
-TEST_EACH(errors_that_come_as_clixml_are_shown_as_text, windows_ways())
+TEST_EACH(errors_that_come_as_clixml_are_shown_as_text, windows_count_transports())
 {
-    windows_up(&w, _i, false);
+    windows_set_up(&w, _i, false);
     RUN("powershell.exe", "-EncodedCommand", "dABoAHIAbwB3ACAAJwBhADwAYgAnAA=="); /* throw 'a<b' */
     ck_assert_str_eq(w.a.detail, "exit 1: Exception: a<b");
     ck_assert_str_eq(w.a.err, "Exception: a<b\n");
@@ -209,155 +209,155 @@ TEST_EACH(errors_that_come_as_clixml_are_shown_as_text, windows_ways())
 
 /* ---- Processes ------------------------------------------------------------------------------- */
 
-TEST_EACH(questions_at_once_share_one_process, windows_ways())
+TEST_EACH(concurrent_queries_share_one_process, windows_count_transports())
 {
     struct answer answers[20] = {{0}};
     struct world_request request =
         windows_request(WINDOWS_SCRIPT("Start-Sleep -Milliseconds 5"), DEADLINE_MS);
 
-    windows_up(&w, _i, false);
+    windows_set_up(&w, _i, false);
     for (int i = 0; i < 20; i++) {
-        world_start(w.f.world, &request, answer_keep, &answers[i]);
+        world_start_io_request(w.f.world, &request, answer_store, &answers[i]);
     }
     for (int i = 0; i < 20; i++) {
         fixture_wait(&w.f, &answers[i]);
         WINDOWS_EXPECT(answers[i], WORLD_OK, "");
         answer_fini(&answers[i]);
     }
-    ck_assert_str_eq(windows_lua(&w, "return lab.server01.started"), "1");
+    ck_assert_str_eq(windows_run_lua(&w, "return lab.server01.started"), "1");
 }
 
-static uint64_t begin_to_hang(struct answer *answer, bool acts)
+static uint64_t start_hanging_script(struct answer *answer, bool acts)
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), 600000);
     char scripts[16];
     uint64_t id;
 
-    snprintf(scripts, sizeof scripts, "%ld", strtol(windows_lua(&w, SCRIPTS), NULL, 10) + 1);
+    snprintf(scripts, sizeof scripts, "%ld", strtol(windows_run_lua(&w, SCRIPTS), NULL, 10) + 1);
     request.acts = acts;
-    id = world_start(w.f.world, &request, answer_keep, answer);
-    windows_until(&w, SCRIPTS, scripts);
+    id = world_start_io_request(w.f.world, &request, answer_store, answer);
+    windows_wait_for(&w, SCRIPTS, scripts);
     return id;
 }
 
-TEST_EACH(an_order_does_not_wait_behind_questions, windows_ways())
+TEST_EACH(operation_does_not_wait_behind_queries, windows_count_transports())
 {
-    struct world_request order = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
+    struct world_request operation = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
     struct answer hung = {0}, queued = {0};
 
-    windows_up(&w, _i, false);
-    begin_to_hang(&hung, false);
-    world_start(
+    windows_set_up(&w, _i, false);
+    start_hanging_script(&hung, false);
+    world_start_io_request(
         w.f.world,
         (struct world_request[]){windows_request(WINDOWS_SCRIPT("Start-Sleep 600"), 600000)},
-        answer_keep, &queued);
-    order.acts = true;
-    fixture_ask(&w.f, &order, &w.a);
+        answer_store, &queued);
+    operation.acts = true;
+    fixture_run_request(&w.f, &operation, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
-    ck_assert_int_lt(w.a.latency_us, 2900000); /* when the second question would get a process */
+    ck_assert_int_lt(w.a.latency_us, 2900000); /* before the queued query gets its own process */
     ck_assert_int_eq(hung.count + queued.count, 0);
 }
 
-TEST_EACH(a_question_does_not_time_out_behind_one_that_hangs, windows_ways())
+TEST_EACH(query_does_not_time_out_behind_a_hung_one, windows_count_transports())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), 6000);
     struct answer hung = {0};
 
-    windows_up(&w, _i, false);
-    begin_to_hang(&hung, false);
-    fixture_ask(&w.f, &request, &w.a);
+    windows_set_up(&w, _i, false);
+    start_hanging_script(&hung, false);
+    fixture_run_request(&w.f, &request, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
 
-TEST_EACH(a_slow_start_outlives_the_question_that_caused_it, windows_ways())
+TEST_EACH(slow_process_start_outlives_its_request, windows_count_transports())
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), 100);
 
-    windows_up(&w, _i, false);
-    windows_lua(&w, "lab.server01.faults.starts_slowly = 0.5");
-    fixture_ask(&w.f, &request, &w.a);
+    windows_set_up(&w, _i, false);
+    windows_run_lua(&w, "lab.server01.faults.starts_slowly = 0.5");
+    fixture_run_request(&w.f, &request, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "timed out");
-    windows_ask(&w, "exit 0");
+    windows_run_script(&w, "exit 0");
     ck_assert_str_eq(
-        windows_lua(&w, "return lab.server01.started .. ' ' .. lab.server01.scripts"), "1 1");
+        windows_run_lua(&w, "return lab.server01.started .. ' ' .. lab.server01.scripts"), "1 1");
 }
 
-TEST_EACH(a_process_that_died_while_idle_costs_no_order, windows_ways())
+TEST_EACH(process_that_died_while_idle_fails_no_operation, windows_count_transports())
 {
-    struct world_request order = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
+    struct world_request operation = windows_request(WINDOWS_SCRIPT("exit 0"), DEADLINE_MS);
 
-    windows_up(&w, _i, false);
-    order.acts = true;
-    windows_ask(&w, "exit 0");
-    windows_lua(&w, "lab.kill_powershells(lab.server01)");
-    fixture_ask(&w.f, &order, &w.a);
+    windows_set_up(&w, _i, false);
+    operation.acts = true;
+    windows_run_script(&w, "exit 0");
+    windows_run_lua(&w, "lab.kill_powershells(lab.server01)");
+    fixture_run_request(&w.f, &operation, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
-    windows_lua(&w, "lab.restart(lab.server01)");
-    windows_ask(&w, "exit 0");
+    windows_run_lua(&w, "lab.restart(lab.server01)");
+    windows_run_script(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
-    ck_assert_str_eq(windows_lua(&w, SCRIPTS), "3");
+    ck_assert_str_eq(windows_run_lua(&w, SCRIPTS), "3");
 }
 
-TEST_EACH(a_restart_in_the_middle_of_an_order_is_said_and_it_is_not_repeated, windows_ways())
+TEST_EACH(operation_cut_off_by_a_restart_is_reported_and_not_repeated, windows_count_transports())
 {
     struct answer cut = {0};
 
-    windows_up(&w, _i, false);
-    windows_ask(&w, "exit 0");
-    begin_to_hang(&cut, true);
-    windows_lua(&w, "lab.restart(lab.server01)");
+    windows_set_up(&w, _i, false);
+    windows_run_script(&w, "exit 0");
+    start_hanging_script(&cut, true);
+    windows_run_lua(&w, "lab.restart(lab.server01)");
     fixture_wait(&w.f, &cut);
     WINDOWS_EXPECT(cut, WORLD_UNKNOWN, "server01");
-    /* A request that waits for output breaks; else the next one finds no shell. */
+    /* Either a pending Receive request breaks, or the next one finds no shell. */
     ck_assert_msg(
         strstr(cut.detail, "connection broken") || strstr(cut.detail, "restarted?"), "%s",
         cut.detail);
     answer_fini(&cut);
-    windows_ask(&w, "exit 0");
+    windows_run_script(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
-    ck_assert_str_eq(windows_lua(&w, SCRIPTS), "3");
+    ck_assert_str_eq(windows_run_lua(&w, SCRIPTS), "3");
 }
 
-TEST_EACH(a_cancelled_order_is_ended_there, windows_ways())
+TEST_EACH(cancelled_operation_is_terminated_on_the_node, windows_count_transports())
 {
-    windows_up(&w, _i, false);
-    world_cancel(w.f.world, begin_to_hang(&w.a, true));
-    windows_until(&w, COUNTS, "0 shells, 0 commands");
+    windows_set_up(&w, _i, false);
+    world_cancel_io_request(w.f.world, start_hanging_script(&w.a, true));
+    windows_wait_for(&w, COUNTS, "0 shells, 0 commands");
     ck_assert_int_eq(w.a.count, 0);
 }
 
-TEST_EACH(what_an_order_that_failed_has_left_open_is_closed, windows_ways())
+TEST_EACH(files_left_open_by_a_failed_operation_are_closed, windows_count_transports())
 {
-    struct world_request order = windows_request(
+    struct world_request operation = windows_request(
         WINDOWS_SCRIPT("$f = [IO.File]::Open('C:\\x', 'Create', 'Write', 'None'); throw 'no'"),
         DEADLINE_MS);
 
-    windows_up(&w, _i, false);
-    order.acts = true;
-    fixture_ask(&w.f, &order, &w.a);
+    windows_set_up(&w, _i, false);
+    operation.acts = true;
+    fixture_run_request(&w.f, &operation, &w.a);
     WINDOWS_EXPECT(w.a, WORLD_FAIL, "no");
-    windows_until(&w, "return lab.is_held(lab.server01, [[C:\\x]])", "false");
+    windows_wait_for(&w, "return lab.is_held(lab.server01, [[C:\\x]])", "false");
 }
 
-TEST_EACH(the_process_outlives_a_reload, windows_ways())
+TEST_EACH(the_process_outlives_a_reload, windows_count_transports())
 {
-    windows_up(&w, _i, false);
-    windows_ask(&w, "exit 0");
+    windows_set_up(&w, _i, false);
+    windows_run_script(&w, "exit 0");
     windows_reload(&w);
-    windows_ask(&w, "exit 0");
+    windows_run_script(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
-    ck_assert_str_eq(windows_lua(&w, "return lab.server01.started"), "1");
+    ck_assert_str_eq(windows_run_lua(&w, "return lab.server01.started"), "1");
 }
 
-TEST_EACH(a_powershell_that_may_not_run_is_said, windows_ways())
+TEST_EACH(blocked_powershell_is_reported, windows_count_transports())
 {
-    windows_up(&w, _i, false);
-    windows_lua(&w, "lab.server01.faults = { defender = true }");
-    windows_ask(&w, "exit 0");
+    windows_set_up(&w, _i, false);
+    windows_run_lua(&w, "lab.server01.faults = { defender = true }");
+    windows_run_script(&w, "exit 0");
     WINDOWS_EXPECT(
         w.a, WORLD_UNKNOWN, "on server01: exit 5: Access is denied. Check that Defender");
-    windows_lua(&w, "lab.server01.faults = { constrained = true }");
-    windows_ask(&w, "exit 0");
+    windows_run_lua(&w, "lab.server01.faults = { constrained = true }");
+    windows_run_script(&w, "exit 0");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "is in constrained language mode");
 }
 
@@ -370,14 +370,14 @@ static void write_to_share(void)
         DEADLINE_MS);
 
     request.u.exec.share = true;
-    fixture_ask(&w.f, &request, &w.a);
+    fixture_run_request(&w.f, &request, &w.a);
 }
 
-TEST_EACH(the_share_needs_a_login_of_its_own, windows_ways())
+TEST_EACH(the_share_needs_a_login_of_its_own, windows_count_transports())
 {
-    windows_up(&w, _i, false);
+    windows_set_up(&w, _i, false);
     write_to_share();
-    if (_i == WINDOWS_BASIC) { /* That host knows the password. */
+    if (_i == WINDOWS_BASIC) { /* Basic authentication gives the host the password. */
         WINDOWS_EXPECT(w.a, WORLD_OK, "");
     } else {
         WINDOWS_EXPECT(w.a, WORLD_FAIL, "Add the share's own user= and password= to <share>");
@@ -387,23 +387,24 @@ TEST_EACH(the_share_needs_a_login_of_its_own, windows_ways())
     write_to_share();
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
     ck_assert_str_eq(
-        windows_lua(&w, "return lab.file(lab.server01, [[" WINDOWS_SHARE "\\x]])"), "x");
+        windows_run_lua(&w, "return lab.file(lab.server01, [[" WINDOWS_SHARE "\\x]])"), "x");
     ck_assert_str_eq(
-        windows_lua(&w, "return lab.server01.last_script:find('are $', 1, true)"), "nil");
+        windows_run_lua(&w, "return lab.server01.last_script:find('are $', 1, true)"), "nil");
 }
 
-TEST_EACH(a_wrong_password_of_the_share_is_tried_once, windows_ways())
+TEST_EACH(a_wrong_password_of_the_share_is_tried_once, windows_count_transports())
 {
-    windows_up(&w, _i, false);
+    windows_set_up(&w, _i, false);
     w.group.share_user = (char *)"NAS01\\mail";
     w.group.share_secret = w.secret[1].name;
-    fixture_file(&w.f, "share", 0600, "other\n");
+    fixture_write_file(&w.f, "share", 0600, "other\n");
     for (int i = 0; i < 5; i++) {
         write_to_share();
         WINDOWS_EXPECT(w.a, WORLD_FAIL, "refuses the account NAS01\\mail from server01");
     }
-    ck_assert_str_eq(windows_lua(&w, "return table.concat(lab.refusals, ', ')"), "server01 share");
-    fixture_file(&w.f, "share", 0600, "sh'are $ü\n");
+    ck_assert_str_eq(
+        windows_run_lua(&w, "return table.concat(lab.refusals, ', ')"), "server01 share");
+    fixture_write_file(&w.f, "share", 0600, "sh'are $ü\n");
     write_to_share();
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }

@@ -1,4 +1,5 @@
-/* Marks and orders on a modelled Windows node: test_token.c's promises, kept by PowerShell. */
+/* Tests fencing tokens and operations on a simulated Windows node: the guarantees of test_token.c,
+ * implemented in PowerShell. */
 #include "fixtures/windows_fixture.h"
 #include "unit.h"
 
@@ -9,7 +10,7 @@
 #include <unistd.h>
 
 #define RACERS  8
-#define FILE_AT "lab.server01.files['c:\\\\programdata\\\\baton\\\\marks\\\\mail@server01"
+#define FILE_AT "lab.server01.files['c:\\\\programdata\\\\baton\\\\fencing-tokens\\\\mail@server01"
 
 static struct windows w;
 
@@ -20,17 +21,17 @@ static struct {
     char detail[512];
 } a;
 
-static void up(void)
+static void set_up(void)
 {
-    windows_up(&w, WINDOWS_HTTP, false);
+    windows_set_up(&w, WINDOWS_HTTP, false);
 }
 
-static void down(void)
+static void tear_down(void)
 {
-    windows_down(&w, true);
+    windows_tear_down(&w, true);
 }
 
-static void keep(void *arg, uint64_t request, const struct world_result *result)
+static void store_result(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)arg;
     (void)request;
@@ -46,7 +47,7 @@ static bool has_ended(void *arg)
     return a.ended;
 }
 
-static void ask(enum world_fencing_token_op op, int64_t epoch, uint64_t token)
+static void run_token_request(enum world_fencing_token_op op, int64_t epoch, uint64_t token)
 {
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
@@ -56,8 +57,8 @@ static void ask(enum world_fencing_token_op op, int64_t epoch, uint64_t token)
     request.u.fencing_token.node = "server01";
     request.u.fencing_token.epoch = epoch;
     request.u.fencing_token.token = token;
-    world_start(w.f.world, &request, keep, NULL);
-    fixture_until(&w.f, has_ended, NULL);
+    world_start_io_request(w.f.world, &request, store_result, NULL);
+    fixture_run_until(&w.f, has_ended, NULL);
 }
 
 static void expect(enum world_outcome outcome, int64_t epoch, uint64_t token)
@@ -68,126 +69,128 @@ static void expect(enum world_outcome outcome, int64_t epoch, uint64_t token)
         a.fencing_token.epoch, a.fencing_token.token, a.detail);
 }
 
-static void expect_file(const char *suffix, const char *text)
+static void expect_token_file(const char *suffix, const char *text)
 {
     char chunk[256];
 
     snprintf(chunk, sizeof chunk, "return tostring(" FILE_AT "%s'])", suffix);
-    ck_assert_str_eq(windows_lua(&w, chunk), text);
+    ck_assert_str_eq(windows_run_lua(&w, chunk), text);
 }
 
-static void put_file(const char *suffix, const char *text)
+static void set_token_file(const char *suffix, const char *text)
 {
     char chunk[256];
 
     snprintf(chunk, sizeof chunk, FILE_AT "%s'] = %s", suffix, text);
-    windows_lua(&w, chunk);
+    windows_run_lua(&w, chunk);
 }
 
-FIXTURE(.set_up = up, .tear_down = down, .obstacle = windows_missing)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .obstacle = windows_skip_reason)
 
-TEST(a_node_that_was_never_marked_has_epoch_0)
+TEST(node_without_a_token_has_epoch_0)
 {
-    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
+    run_token_request(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 0, 0);
     ck_assert_str_eq(
-        windows_lua(
+        windows_run_lua(
             &w, "return tostring(next(lab.server01.files) or next(lab.server01.directories))"),
         "nil");
 }
 
-TEST(a_mark_is_read_as_it_was_written)
+TEST(token_is_read_as_it_was_written)
 {
-    ask(WORLD_FENCING_TOKEN_WRITE, 7, 0xfedcba9876543210);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 7, 0xfedcba9876543210);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
-    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
+    run_token_request(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 7, 0xfedcba9876543210);
-    expect_file("", "7 fedcba9876543210");
-    expect_file(".new", "nil");
+    expect_token_file("", "7 fedcba9876543210");
+    expect_token_file(".new", "nil");
     ck_assert_str_eq(
-        windows_lua(&w, "return lab.server01.directories['c:\\\\programdata\\\\baton\\\\marks']"),
+        windows_run_lua(
+            &w, "return lab.server01.directories['c:\\\\programdata\\\\baton\\\\fencing-tokens']"),
         "D:P(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)(A;OICI;FA;;;OW)");
 }
 
-TEST(only_a_newer_epoch_takes_its_place)
+TEST(only_a_newer_epoch_replaces_the_token)
 {
-    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
-    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
     expect(WORLD_OK, 9, 0xb);
-    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xc);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 9, 0xc);
     expect(WORLD_FAIL, 9, 0xb);
-    ask(WORLD_FENCING_TOKEN_WRITE, 7, 0xa);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 7, 0xa);
     expect(WORLD_FAIL, 9, 0xb);
-    ck_assert_str_eq(a.detail, "server01 was given epoch 9 by somebody else");
-    ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xd); /* more digits, but more */
+    ck_assert_str_eq(a.detail, "server01 has a fencing token with epoch 9 from another controller");
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 10, 0xd); /* compared as numbers, not as text */
     expect(WORLD_OK, 10, 0xd);
-    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
+    run_token_request(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 10, 0xd);
 }
 
-TEST(what_is_no_mark_is_left_as_it_is_and_says_nothing)
+TEST(malformed_token_is_unknown_and_left_unchanged)
 {
-    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
-    put_file("", "'9 00000000'");
-    ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
+    set_token_file("", "'9 00000000'");
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_msg(strstr(a.detail, "mail@server01 holds no fencing token") != NULL, "%s", a.detail);
-    expect_file("", "9 00000000");
-    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
+    expect_token_file("", "9 00000000");
+    run_token_request(WORLD_FENCING_TOKEN_READ, 0, 0);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
 }
 
-/* ReplaceFile failed between its two names; or the first writer died while it wrote. */
-TEST(a_new_file_alone_counts_where_it_is_whole)
+/* A lone .new file remains if ReplaceFile fails halfway, or if the first writer dies while
+ * writing. */
+TEST(lone_new_file_counts_only_if_complete)
 {
-    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
-    put_file("", "nil");
-    put_file(".new", "'11 000000000000000e'");
-    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
+    set_token_file("", "nil");
+    set_token_file(".new", "'11 000000000000000e'");
+    run_token_request(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 11, 0xe);
-    ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
     expect(WORLD_FAIL, 11, 0xe);
-    ask(WORLD_FENCING_TOKEN_WRITE, 11, 0xe);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 11, 0xe);
     expect(WORLD_OK, 11, 0xe);
-    expect_file("", "11 000000000000000e");
-    put_file("", "nil");
-    put_file(".new", "'12 0000'");
-    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
+    expect_token_file("", "11 000000000000000e");
+    set_token_file("", "nil");
+    set_token_file(".new", "'12 0000'");
+    run_token_request(WORLD_FENCING_TOKEN_READ, 0, 0);
     expect(WORLD_OK, 0, 0);
-    ask(WORLD_FENCING_TOKEN_WRITE, 1, 0xa);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 1, 0xa);
     expect(WORLD_OK, 1, 0xa);
 }
 
-TEST(names_are_not_pasted)
+TEST(directory_name_cannot_inject_powershell)
 {
     char hostile[] = "C:\\it's $(exit 5) \"%PATH%\" ü☃";
 
     w.group.token_directory = hostile;
-    ask(WORLD_FENCING_TOKEN_WRITE, 4, 0xa);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 4, 0xa);
     expect(WORLD_OK, 4, 0xa);
     ck_assert_str_eq(
-        windows_lua(
+        windows_run_lua(
             &w, "return lab.server01.files[('C:\\\\it\\'s $(exit 5) \"%PATH%\" ü☃"
                 "\\\\mail@server01'):lower()]"),
         "4 000000000000000a");
     w.group.token_directory = NULL;
 }
 
-TEST(a_lock_that_stays_says_nothing)
+TEST(stuck_lock_file_is_unknown)
 {
-    ask(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
-    windows_lua(
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 9, 0xb);
+    windows_run_lua(
         &w,
         "lab.hold(lab.server01, [[C:\\ProgramData\\Baton\\fencing-tokens\\mail@server01.lock]])");
-    ask(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
+    run_token_request(WORLD_FENCING_TOKEN_WRITE, 10, 0xc);
     ck_assert_int_eq(a.outcome, WORLD_UNKNOWN);
     ck_assert_msg(strstr(a.detail, "being used by another process") != NULL, "%s", a.detail);
-    expect_file("", "9 000000000000000b");
+    expect_token_file("", "9 000000000000000b");
 }
 
 static int won, ended;
 
-static void race_ends(void *arg, uint64_t request, const struct world_result *result)
+static void count_result(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)arg;
     (void)request;
@@ -195,13 +198,13 @@ static void race_ends(void *arg, uint64_t request, const struct world_result *re
     won += result->outcome == WORLD_OK;
 }
 
-static bool all_ended(void *arg)
+static bool have_all_ended(void *arg)
 {
     (void)arg;
     return ended == RACERS;
 }
 
-TEST(of_several_that_mark_one_epoch_exactly_one_wins)
+TEST(exactly_one_concurrent_write_of_an_epoch_wins)
 {
     struct world_request request = {
         .kind = WORLD_FENCING_TOKEN, .timeout_ms = 20000, .group = "mail"};
@@ -212,13 +215,13 @@ TEST(of_several_that_mark_one_epoch_exactly_one_wins)
     request.u.fencing_token.epoch = 3;
     for (int i = 0; i < RACERS; i++) {
         request.u.fencing_token.token = (uint64_t)i + 1;
-        world_start(w.f.world, &request, race_ends, NULL);
+        world_start_io_request(w.f.world, &request, count_result, NULL);
     }
-    fixture_until(&w.f, all_ended, NULL);
+    fixture_run_until(&w.f, have_all_ended, NULL);
     ck_assert_int_eq(won, 1);
 }
 
-/* ---- Orders: the node checks them by the uptime that it has told with its mark ---- */
+/* ---- Operations: the node checks deadlines by the uptime that it reported with its token ---- */
 
 #define START "$s = 'MailService'; Start-Service $s"
 #define STOP  "$s = 'MailService'; Stop-Service $s"
@@ -231,11 +234,11 @@ static void send_program(const char *const *argv, int64_t number, bool starts, w
     memset(&a, 0, sizeof a);
     request.acts = true;
     request.starts = starts;
-    request.order = number;
+    request.operation_ms = number;
     request.u.exec.node = "server01";
     request.u.exec.argv = argv;
     request.u.exec.output_max = 1024;
-    world_start(w.f.world, &request, done, NULL);
+    world_start_io_request(w.f.world, &request, done, NULL);
 }
 
 static void send_script(const char *script, int64_t number, bool starts, world_done_fn *done)
@@ -246,88 +249,90 @@ static void send_script(const char *script, int64_t number, bool starts, world_d
 static bool is_stopped(void *arg)
 {
     (void)arg;
-    return strcmp(windows_lua(&w, "return lab.server01.services.MailService.status"), "Stopped") ==
+    return strcmp(
+               windows_run_lua(&w, "return lab.server01.services.MailService.status"), "Stopped") ==
            0;
 }
 
-static void order(const char *script, int64_t number, bool starts, enum world_outcome outcome)
+static void run_operation(
+    const char *script, int64_t number, bool starts, enum world_outcome outcome)
 {
-    send_script(script, number, starts, keep);
-    fixture_until(&w.f, has_ended, NULL);
+    send_script(script, number, starts, store_result);
+    fixture_run_until(&w.f, has_ended, NULL);
     ck_assert_msg(a.outcome == outcome, "outcome %d: %s", (int)a.outcome, a.detail);
 }
 
-static bool one_ended(void *arg)
+static bool has_one_ended(void *arg)
 {
     (void)arg;
     return ended == 1;
 }
 
-TEST_EACH(an_order_after_its_last_moment_does_nothing, 2)
+TEST_EACH(operation_after_its_deadline_does_nothing, 2)
 {
-    ask(_i == 0 ? WORLD_FENCING_TOKEN_READ : WORLD_FENCING_TOKEN_WRITE, 1, 0xa);
-    order(STOP, 1, false, WORLD_OK);
-    windows_lua(&w, "lab.server01.uptime_ahead_s = 40");
-    order(START, 2, true, WORLD_UNKNOWN);
+    run_token_request(_i == 0 ? WORLD_FENCING_TOKEN_READ : WORLD_FENCING_TOKEN_WRITE, 1, 0xa);
+    run_operation(STOP, 1, false, WORLD_OK);
+    windows_run_lua(&w, "lab.server01.uptime_ahead_s = 40");
+    run_operation(START, 2, true, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, WORLD_LATE);
     ck_assert(is_stopped(NULL));
-    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
-    order(START, 3, true, WORLD_OK);
+    run_token_request(WORLD_FENCING_TOKEN_READ, 0, 0);
+    run_operation(START, 3, true, WORLD_OK);
 }
 
-TEST(a_start_ends_at_its_last_moment)
+TEST(start_is_terminated_at_its_deadline)
 {
-    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
-    order(STOP, 1, false, WORLD_OK);
-    ask(WORLD_FENCING_TOKEN_READ, 0, 0);
-    windows_lua(&w, "lab.server01.uptime_ahead_s = 19");
-    send_script(SLOW, 2, true, keep);
-    fixture_until(&w.f, has_ended, NULL);
+    run_token_request(WORLD_FENCING_TOKEN_READ, 0, 0);
+    run_operation(STOP, 1, false, WORLD_OK);
+    run_token_request(WORLD_FENCING_TOKEN_READ, 0, 0);
+    windows_run_lua(&w, "lab.server01.uptime_ahead_s = 19");
+    send_script(SLOW, 2, true, store_result);
+    fixture_run_until(&w.f, has_ended, NULL);
     ck_assert(is_stopped(NULL));
 }
 
 TEST(an_older_start_does_nothing_and_an_older_stop_runs)
 {
-    order(START, 9, true, WORLD_OK);
-    order(STOP, 7, false, WORLD_OK);
-    order(START, 8, true, WORLD_UNKNOWN);
+    run_operation(START, 9, true, WORLD_OK);
+    run_operation(STOP, 7, false, WORLD_OK);
+    run_operation(START, 8, true, WORLD_UNKNOWN);
     ck_assert_str_eq(a.detail, WORLD_SUPERSEDED);
     ck_assert(is_stopped(NULL));
 }
 
-TEST(a_newer_order_ends_an_older_one_that_still_runs)
+TEST(newer_operation_terminates_a_running_older_one)
 {
     won = ended = 0;
-    send_script(SLOW, 1, true, race_ends);
-    fixture_until(&w.f, is_stopped, NULL);
-    order(STOP, 2, false, WORLD_OK);
-    fixture_until(&w.f, one_ended, NULL);
+    send_script(SLOW, 1, true, count_result);
+    fixture_run_until(&w.f, is_stopped, NULL);
+    run_operation(STOP, 2, false, WORLD_OK);
+    fixture_run_until(&w.f, has_one_ended, NULL);
     ck_assert(is_stopped(NULL));
 }
 
-TEST(a_process_that_had_an_older_order_or_has_its_id_is_left_alone)
+TEST(process_with_a_finished_operation_or_reused_pid_is_not_killed)
 {
-    order(STOP, 1, false, WORLD_OK);
-    send_script("Start-Sleep 600", 0, false, race_ends);
-    windows_until(&w, "return lab.server01.scripts", "2");
-    send_script("Start-Sleep 600", 0, false, race_ends);
-    windows_until(&w, "return lab.server01.scripts", "3");
-    windows_lua(
+    run_operation(STOP, 1, false, WORLD_OK);
+    send_script("Start-Sleep 600", 0, false, count_result);
+    windows_wait_for(&w, "return lab.server01.scripts", "2");
+    send_script("Start-Sleep 600", 0, false, count_result);
+    windows_wait_for(&w, "return lab.server01.scripts", "3");
+    windows_run_lua(
         &w, "before = {} for number, session in pairs(require 'processes'.sessions) do "
             "before[number] = true select(2, next(lab.server01.registry))"
             "[('1 %d 5'):format(session.pid)] = '' end");
-    order("exit 0", 2, true, WORLD_OK);
+    run_operation("exit 0", 2, true, WORLD_OK);
     ck_assert_str_eq(
-        windows_lua(
+        windows_run_lua(
             &w, "for number in pairs(before) do "
                 "if not require 'processes'.sessions[number] then return 'ended' end end"),
         "nil");
 }
 
-TEST(a_stop_runs_if_the_node_cannot_remember)
+TEST(stop_runs_even_if_the_registry_is_not_writable)
 {
-    windows_lua(&w, "lab.server01.faults.registry = 'denied'");
-    order(STOP, 1, false, WORLD_OK);
+    windows_run_lua(&w, "lab.server01.faults.registry = 'denied'");
+    run_operation(STOP, 1, false, WORLD_OK);
     ck_assert(is_stopped(NULL));
 }
 
@@ -335,10 +340,10 @@ TEST(a_program_is_checked_like_a_script)
 {
     const char *argv[] = {"fail", "7", "it's ü", NULL};
 
-    send_program(argv, 2, true, keep);
-    fixture_until(&w.f, has_ended, NULL);
+    send_program(argv, 2, true, store_result);
+    fixture_run_until(&w.f, has_ended, NULL);
     ck_assert_str_eq(a.detail, "exit 7: it went wrong");
-    send_program(argv, 1, true, keep);
-    fixture_until(&w.f, has_ended, NULL);
+    send_program(argv, 1, true, store_result);
+    fixture_run_until(&w.f, has_ended, NULL);
     ck_assert_str_eq(a.detail, WORLD_SUPERSEDED);
 }

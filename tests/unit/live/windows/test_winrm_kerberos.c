@@ -1,5 +1,5 @@
-/* The winrm transport with Kerberos: a KDC of its own, modelled Windows hosts that take its
- * tickets. */
+/* Tests the winrm transport with Kerberos, using a private KDC and simulated Windows hosts that
+ * accept its tickets. */
 #include "fixtures/windows_fixture.h"
 #include "unit.h"
 
@@ -15,9 +15,9 @@
 static struct windows w;
 static char keytab[128];
 
-static void up(void)
+static void set_up(void)
 {
-    windows_up(&w, WINDOWS_HTTP, true);
+    windows_set_up(&w, WINDOWS_HTTP, true);
     snprintf(keytab, sizeof keytab, "%s/baton.keytab", w.f.dir);
     for (int i = 0; i < 2; i++) {
         w.group.node[i].winrm.user = (char *)"baton@LAB.TEST";
@@ -26,18 +26,18 @@ static void up(void)
     }
 }
 
-static void down(void)
+static void tear_down(void)
 {
-    windows_down(&w, true);
+    windows_tear_down(&w, true);
 }
 
-static void enter(const char *node)
+static void log_in(const char *node)
 {
     struct world_request request = windows_request(WINDOWS_SCRIPT("exit 0"), 25000);
 
     request.u.exec.node = node;
     request.u.exec.fresh = true;
-    fixture_ask(&w.f, &request, &w.a);
+    fixture_run_request(&w.f, &request, &w.a);
 }
 
 static bool kdc_is_gone(void *arg)
@@ -53,13 +53,13 @@ static bool kdc_is_gone(void *arg)
     return gone;
 }
 
-static void until_kdc_is_gone(void)
+static void stop_kdc(void)
 {
     dup2(0, w.kdc_keep); /* closes the pipe, keeps its number */
-    fixture_until(&w.f, kdc_is_gone, NULL);
+    fixture_run_until(&w.f, kdc_is_gone, NULL);
 }
 
-static void by_password(const char *account)
+static void use_password(const char *account)
 {
     for (int i = 0; i < 2; i++) {
         w.group.node[i].winrm.user = (char *)(uintptr_t)account;
@@ -70,20 +70,20 @@ static void by_password(const char *account)
 
 /* ---- Logging in ------------------------------------------------------------------------------ */
 
-static const char *kdc_missing(void)
+static const char *kdc_skip_reason(void)
 {
     return access("/usr/sbin/krb5kdc", X_OK) != 0 || access("/usr/sbin/kadmin.local", X_OK) != 0
                ? "there is no krb5kdc, or no kadmin.local (tools/packages)"
-               : windows_missing();
+               : windows_skip_reason();
 }
 
-FIXTURE(.set_up = up, .tear_down = down, .obstacle = kdc_missing)
+FIXTURE(.set_up = set_up, .tear_down = tear_down, .obstacle = kdc_skip_reason)
 
 TEST(a_keytab_logs_in)
 {
-    enter("server01");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos, encrypted");
-    enter("server02");
+    log_in("server02");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos, encrypted");
 }
 
@@ -92,18 +92,18 @@ static const char *const users[] = {"baton@LAB.TEST", "baton@lab.test", "baton"}
 /* The domain knows server01 by its full name, and server02 by its short one. */
 TEST_EACH(user_and_password_are_enough, 3)
 {
-    by_password(users[_i]);
+    use_password(users[_i]);
     w.group.node[0].winrm.host = w.group.node[1].winrm.host = NULL;
-    enter("server02");
+    log_in("server02");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos, encrypted");
-    enter("server01");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, _i < 2 ? "by Kerberos" : "by NTLM");
 }
 
 TEST(kerberos_works_under_the_scheme_negotiate)
 {
-    windows_lua(&w, "lab.server01.faults.only_negotiate = true");
-    enter("server01");
+    windows_run_lua(&w, "lab.server01.faults.only_negotiate = true");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos, encrypted");
 }
 
@@ -112,102 +112,102 @@ TEST(kerberos_works_over_https)
     w.group.node[0].winrm.port = w.https[0];
     w.group.node[0].winrm.ca_file = w.ca;
     w.group.node[0].winrm.scheme = CONFIG_HTTPS;
-    enter("server01");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos, in TLS");
 }
 
-/* ---- What goes wrong ------------------------------------------------------------------------- */
+/* ---- Errors ---------------------------------------------------------------------------------- */
 
 TEST(a_wrong_password_is_tried_once_and_not_by_ntlm)
 {
     const char *log;
 
-    by_password("baton@LAB.TEST");
-    fixture_file(&w.f, "password", 0600, "other\n");
+    use_password("baton@LAB.TEST");
+    fixture_write_file(&w.f, "password", 0600, "other\n");
     for (int i = 0; i < 4; i++) {
-        enter("server01");
+        log_in("server01");
         WINDOWS_EXPECT(
-            w.a, WORLD_UNKNOWN, "server01: no Kerberos ticket of baton@LAB.TEST: wrong password");
-        windows_start_anew(&w);
+            w.a, WORLD_UNKNOWN, "server01: no Kerberos ticket for baton@LAB.TEST: wrong password");
+        windows_recreate_world(&w);
     }
-    log = strstr(fixture_text(&w.f, "kdc.log"), "PREAUTH_FAILED");
+    log = strstr(fixture_read_file(&w.f, "kdc.log"), "PREAUTH_FAILED");
     ck_assert_ptr_nonnull(log);
     ck_assert_ptr_null(strstr(log + 1, "PREAUTH_FAILED"));
-    ck_assert_str_eq(windows_lua(&w, "return #lab.refusals"), "0");
-    fixture_file(&w.f, "password", 0600, WINDOWS_PASSWORD "\n");
-    enter("server01");
+    ck_assert_str_eq(windows_run_lua(&w, "return #lab.refusals"), "0");
+    fixture_write_file(&w.f, "password", 0600, WINDOWS_PASSWORD "\n");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos");
 }
 
-TEST(an_unknown_account_is_said)
+TEST(unknown_account_is_reported)
 {
-    by_password("nobody@LAB.TEST");
-    enter("server01");
+    use_password("nobody@LAB.TEST");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "no such account");
 }
 
-TEST(a_keytab_of_others_is_said)
+TEST(keytab_of_another_account_is_reported)
 {
     snprintf(keytab, sizeof keytab, "%s/hosts.keytab", w.f.dir);
-    enter("server01");
-    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "the keytab has no key of this account");
+    log_in("server01");
+    WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "the keytab has no key for this account");
 }
 
-TEST(a_host_that_the_domain_does_not_know_harms_no_other)
+TEST(host_unknown_to_the_domain_does_not_affect_others)
 {
     w.group.node[0].winrm.host = (char *)"server09.lan";
-    enter("server01");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "the domain has no such host");
-    enter("server02");
+    log_in("server02");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
 
-TEST(a_host_that_takes_no_ticket_is_said)
+TEST(refused_ticket_is_reported)
 {
-    windows_lua(&w, "lab.server01.faults.denied = true");
-    enter("server01");
+    windows_run_lua(&w, "lab.server01.faults.denied = true");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "the Kerberos ticket of baton@LAB.TEST is refused");
-    windows_lua(&w, "lab.server01.faults.denied = nil");
-    enter("server01");
+    windows_run_lua(&w, "lab.server01.faults.denied = nil");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "");
 }
 
-TEST(clocks_apart_are_said_and_a_password_gets_in_by_ntlm)
+TEST(clock_skew_is_reported_and_a_password_falls_back_to_ntlm)
 {
-    windows_lua(&w, "lab.server01.faults.skewed = -630");
-    enter("server01");
+    windows_run_lua(&w, "lab.server01.faults.skewed = -630");
+    log_in("server01");
     WINDOWS_EXPECT(
         w.a, WORLD_UNKNOWN,
-        "server01: its clock is 10 min off, too much for Kerberos. There: w32tm");
-    by_password("baton@lab.test");
-    enter("server01");
+        "server01: the server's clock is 10 min off, too much for Kerberos. On the server: w32tm");
+    use_password("baton@lab.test");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by NTLM");
-    WINDOWS_EXPECT(w.a, WORLD_OK, "its clock is 10 min off");
+    WINDOWS_EXPECT(w.a, WORLD_OK, "the server's clock is 10 min off");
 }
 
-TEST(without_a_kdc_only_a_password_gets_in)
+TEST(without_a_kdc_only_a_password_login_works)
 {
-    until_kdc_is_gone();
-    enter("server01");
+    stop_kdc();
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_UNKNOWN, "no KDC answers");
-    by_password("baton@lab.test");
-    enter("server01");
+    use_password("baton@lab.test");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by NTLM");
 }
 
-/* Tickets are old at once here; those that are there are good for hours yet. */
-TEST(a_kdc_that_goes_down_takes_no_ticket_away)
+/* In this build each login tries to renew its ticket, but the cached ticket is valid for hours. */
+TEST(cached_ticket_is_used_while_the_kdc_is_down)
 {
-    enter("server01");
-    until_kdc_is_gone();
+    log_in("server01");
+    stop_kdc();
     for (int i = 0; i < 3; i++) {
         windows_reload(&w);
-        enter("server01");
+        log_in("server01");
         WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos");
     }
 }
 
-static void change_realm(const char *words)
+static void run_kadmin(const char *words)
 {
     char command[512];
 
@@ -223,19 +223,19 @@ static bool has_expired(void *arg)
     return time(NULL) > *(time_t *)arg + 3;
 }
 
-TEST_EACH(an_expired_ticket_is_replaced_or_said, 2)
+TEST_EACH(expired_ticket_is_renewed_or_reported, 2)
 {
     time_t got;
 
-    change_realm("modprinc -maxlife 3s baton");
-    enter("server01");
+    run_kadmin("modprinc -maxlife 3s baton");
+    log_in("server01");
     WINDOWS_EXPECT(w.a, WORLD_OK, "by Kerberos");
     got = time(NULL);
-    fixture_until(&w.f, has_expired, &got);
+    fixture_run_until(&w.f, has_expired, &got);
     if (_i == 1) {
-        until_kdc_is_gone();
+        stop_kdc();
     }
-    enter("server01");
+    log_in("server01");
     WINDOWS_EXPECT(
         w.a, _i == 0 ? WORLD_OK : WORLD_UNKNOWN, _i == 0 ? "by Kerberos" : "no KDC answers");
 }

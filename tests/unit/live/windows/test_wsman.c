@@ -11,11 +11,11 @@
 #define SHELL "http://schemas.microsoft.com/wbem/wsman/1/windows/shell"
 
 static struct baton_error error;
-static struct wsman_answer answer;
+static struct wsman_response answer;
 
-static struct wsman_ask ask_of(enum wsman_action action)
+static struct wsman_message make_request(enum wsman_action action)
 {
-    return (struct wsman_ask){
+    return (struct wsman_message){
         .action = action,
         .to = "https://server01:5986/wsman",
         .message_id = "uuid:1",
@@ -29,19 +29,19 @@ static struct wsman_ask ask_of(enum wsman_action action)
     };
 }
 
-/* ---- What is asked ------------------------------------------------------------------------- */
+/* ---- Requests ------------------------------------------------------------------------------ */
 
-/* The string value of an XPath over the envelope of that action. */
-static char *value_of(enum wsman_action action, const char *path)
+/* Evaluates an XPath on the request envelope of `action`, and returns the result as a string. */
+static char *eval_xpath(enum wsman_action action, const char *path)
 {
-    struct wsman_ask ask = ask_of(action);
+    struct wsman_message ask = make_request(action);
     xmlXPathContext *context;
     xmlXPathObject *found;
     char *text, *out;
     size_t len;
     xmlDoc *doc;
 
-    text = wsman_envelope(&ask, &len);
+    text = wsman_format_envelope(&ask, &len);
     ck_assert_uint_eq(len, strlen(text));
     doc = xmlReadMemory(text, (int)len, NULL, NULL, XML_PARSE_NONET);
     free(text);
@@ -65,7 +65,7 @@ static char *value_of(enum wsman_action action, const char *path)
 static const struct {
     enum wsman_action action;
     const char *path, *value;
-} asked[] = {
+} envelope_values[] = {
     {WSMAN_CREATE, "//a:Action", "http://schemas.xmlsoap.org/ws/2004/09/transfer/Create"},
     {WSMAN_CREATE, "//a:Action/@s:mustUnderstand", "true"},
     {WSMAN_CREATE, "//a:To", "https://server01:5986/wsman"},
@@ -87,15 +87,15 @@ static const struct {
     {WSMAN_DELETE, "count(/s:Envelope/s:Body/*)", "0"},
 };
 
-TEST_EACH(an_envelope_says_what_is_asked, COUNT(asked))
+TEST_EACH(envelope_contains_the_request_fields, COUNT(envelope_values))
 {
-    char *value = value_of(asked[_i].action, asked[_i].path);
+    char *value = eval_xpath(envelope_values[_i].action, envelope_values[_i].path);
 
-    ck_assert_str_eq(value, asked[_i].value);
+    ck_assert_str_eq(value, envelope_values[_i].value);
     xmlFree(value);
 }
 
-/* ---- What is answered ---------------------------------------------------------------------- */
+/* ---- Responses ----------------------------------------------------------------------------- */
 
 #define HEAD                                                                                       \
     "<e:Envelope xmlns:e='http://www.w3.org/2003/05/soap-envelope' "                               \
@@ -105,39 +105,39 @@ TEST_EACH(an_envelope_says_what_is_asked, COUNT(asked))
 #define REPLY(body)    HEAD TO_US "<e:Body>" body "</e:Body></e:Envelope>"
 #define RECEIVED(body) REPLY("<s:ReceiveResponse>" body "</s:ReceiveResponse>")
 
-static enum baton_err read_as(enum wsman_action action, const char *text)
+static enum baton_err parse_response(enum wsman_action action, const char *text)
 {
-    struct wsman_ask ask = ask_of(action);
+    struct wsman_message ask = make_request(action);
 
     error.text[0] = '\0';
-    return wsman_read(&ask, text, strlen(text), &answer, &error);
+    return wsman_parse_response(&ask, text, strlen(text), &answer, &error);
 }
 
-static void reads(enum wsman_action action, const char *text)
+static void expect_parses(enum wsman_action action, const char *text)
 {
-    ck_assert_msg(read_as(action, text) == BATON_OK, "%s", error.text);
+    ck_assert_msg(parse_response(action, text) == BATON_OK, "%s", error.text);
 }
 
-TEST(a_shell_and_a_command_are_named)
+TEST(shell_and_command_ids_are_parsed)
 {
-    reads(WSMAN_CREATE, REPLY("<s:Shell><s:ShellId>\n 42-AB </s:ShellId></s:Shell>"));
+    expect_parses(WSMAN_CREATE, REPLY("<s:Shell><s:ShellId>\n 42-AB </s:ShellId></s:Shell>"));
     ck_assert_str_eq(answer.shell, "42-AB");
-    reads(
+    expect_parses(
         WSMAN_CREATE, REPLY("<n:SelectorSet><n:Selector Name='ShellId'>43</n:Selector>"
                             "</n:SelectorSet>"));
     ck_assert_str_eq(answer.shell, "43");
-    reads(
+    expect_parses(
         WSMAN_COMMAND, REPLY("<s:CommandResponse><s:CommandId>C-9</s:CommandId>"
                              "</s:CommandResponse>"));
     ck_assert_str_eq(answer.command, "C-9");
-    reads(WSMAN_SIGNAL, REPLY("<s:SignalResponse/>"));
-    reads(WSMAN_DELETE, REPLY(""));
-    wsman_answer_fini(&answer);
+    expect_parses(WSMAN_SIGNAL, REPLY("<s:SignalResponse/>"));
+    expect_parses(WSMAN_DELETE, REPLY(""));
+    wsman_response_fini(&answer);
 }
 
-TEST(streams_are_put_together)
+TEST(output_streams_are_reassembled)
 {
-    reads(
+    expect_parses(
         WSMAN_RECEIVE,
         RECEIVED("<s:Stream Name='stdout' CommandId='C-1'>aGVs\r\n bG8=</s:Stream>"
                  "<s:Stream Name='stderr' CommandId='C-1'><![CDATA[b2g=]]></s:Stream>"
@@ -150,8 +150,8 @@ TEST(streams_are_put_together)
     ck_assert_str_eq(answer.err.text, "oh");
     ck_assert(answer.done && answer.has_exit);
     ck_assert_int_eq(answer.exit_code, -1073741510);
-    wsman_answer_fini(&answer);
-    reads(
+    wsman_response_fini(&answer);
+    expect_parses(
         WSMAN_RECEIVE,
         RECEIVED("<s:CommandState CommandId='C-1' State='" SHELL "/CommandState/Running'/>"));
     ck_assert(!answer.done);
@@ -170,8 +170,8 @@ static const struct {
     const char *words;
 } faulty[] = {
     {FAULT("2150858793", "x"), WSMAN_FAULT_AGAIN, "no output yet"},
-    {FAULT("2150858843", "x"), WSMAN_FAULT_GONE, "the shell is not there"},
-    {FAULT("2150859173", "x"), WSMAN_FAULT_FULL, "raise MaxShellsPerUser"},
+    {FAULT("2150858843", "x"), WSMAN_FAULT_GONE, "the shell does not exist"},
+    {FAULT("2150859173", "x"), WSMAN_FAULT_OTHER, "raise MaxShellsPerUser"},
     {FAULT("2147942405", "x"), WSMAN_FAULT_OTHER, "not an administrator"},
     {FAULT("17", "The disk\nis odd. "), WSMAN_FAULT_OTHER, "fault 17: The disk is odd."},
     {FAULT("", "just so"), WSMAN_FAULT_OTHER, "just so"},
@@ -181,9 +181,9 @@ static const struct {
      WSMAN_FAULT_OTHER, "unreadable"},
 };
 
-TEST_EACH(a_fault_is_an_answer, COUNT(faulty))
+TEST_EACH(soap_fault_is_parsed_and_classified, COUNT(faulty))
 {
-    reads(WSMAN_RECEIVE, faulty[_i].text);
+    expect_parses(WSMAN_RECEIVE, faulty[_i].text);
     ck_assert(answer.faulty);
     ck_assert_int_eq(answer.fault, faulty[_i].kind);
     ck_assert_msg(strstr(answer.why, faulty[_i].words) != NULL, "%s", answer.why);
@@ -191,7 +191,7 @@ TEST_EACH(a_fault_is_an_answer, COUNT(faulty))
 
 static const struct {
     enum wsman_action action;
-    const char *text, *says;
+    const char *text, *message;
 } bad[] = {
     {WSMAN_CREATE, "", "not XML"},
     {WSMAN_CREATE, "HTTP Error 503", "not XML"},
@@ -202,14 +202,14 @@ static const struct {
      "<!DOCTYPE e [<!ENTITY a 'aaaaaaaaaa'><!ENTITY b '&a;&a;&a;&a;&a;&a;&a;&a;'>]>" REPLY("&b;"),
      "document type"},
     {WSMAN_CREATE, "<!DOCTYPE e SYSTEM 'file:///etc/passwd'>" REPLY(""), "document type"},
-    {WSMAN_CREATE, HEAD TO_US "</e:Envelope>", "no body"},
-    {WSMAN_CREATE, REPLY(""), "names no shell"},
-    {WSMAN_CREATE, REPLY("<s:Shell><s:ShellId>  </s:ShellId></s:Shell>"), "names no shell"},
+    {WSMAN_CREATE, HEAD TO_US "</e:Envelope>", "no SOAP body"},
+    {WSMAN_CREATE, REPLY(""), "has no shell ID"},
+    {WSMAN_CREATE, REPLY("<s:Shell><s:ShellId>  </s:ShellId></s:Shell>"), "has no shell ID"},
     {WSMAN_CREATE,
      REPLY(
          "<s:ShellId>0123456789012345678901234567890123456789012345678901234567890123</s:ShellId>"),
-     "names no shell"},
-    {WSMAN_CREATE, REPLY("<ShellId xmlns='urn:x'>4</ShellId>"), "names no shell"},
+     "has no shell ID"},
+    {WSMAN_CREATE, REPLY("<ShellId xmlns='urn:x'>4</ShellId>"), "has no shell ID"},
     {WSMAN_CREATE,
      HEAD "<e:Header><x:RelatesTo>uuid:2</x:RelatesTo></e:Header><e:Body><s:ShellId>4</s:ShellId>"
           "</e:Body></e:Envelope>",
@@ -220,7 +220,7 @@ static const struct {
      HEAD "<e:Header><x:RelatesTo>uuid:2</x:RelatesTo></e:Header><e:Body><e:Fault/></e:Body>"
           "</e:Envelope>",
      "another message"},
-    {WSMAN_COMMAND, REPLY("<s:CommandResponse/>"), "names no command"},
+    {WSMAN_COMMAND, REPLY("<s:CommandResponse/>"), "has no command ID"},
     {WSMAN_RECEIVE, REPLY(""), "no ReceiveResponse"},
     {WSMAN_RECEIVE, RECEIVED("<s:Stream Name='stdout' CommandId='C-1'>###</s:Stream>"),
      "not base64"},
@@ -232,25 +232,25 @@ static const struct {
      "is not a number"},
 };
 
-TEST_EACH(what_is_no_answer_is_refused, COUNT(bad))
+TEST_EACH(malformed_response_is_refused, COUNT(bad))
 {
-    ck_assert_int_eq(read_as(bad[_i].action, bad[_i].text), BATON_INVALID);
-    ck_assert_msg(strstr(error.text, bad[_i].says) != NULL, "%s", error.text);
-    wsman_answer_fini(&answer);
+    ck_assert_int_eq(parse_response(bad[_i].action, bad[_i].text), BATON_INVALID);
+    ck_assert_msg(strstr(error.text, bad[_i].message) != NULL, "%s", error.text);
+    wsman_response_fini(&answer);
 }
 
 TEST(an_endless_answer_is_refused)
 {
-    struct wsman_ask ask = ask_of(WSMAN_RECEIVE);
-    size_t len = WSMAN_ANSWER_MAX + 1;
+    struct wsman_message ask = make_request(WSMAN_RECEIVE);
+    size_t len = WSMAN_RESPONSE_MAX + 1;
     char *text = malloc(len);
 
     memset(text, ' ', len);
-    ck_assert_int_eq(wsman_read(&ask, text, len, &answer, &error), BATON_LIMIT);
+    ck_assert_int_eq(wsman_parse_response(&ask, text, len, &answer, &error), BATON_LIMIT);
     free(text);
 }
 
-/* ---- Words ----------------------------------------------------------------------------------- */
+/* ---- Command lines --------------------------------------------------------------------------- */
 
 static const struct {
     const char *argv[4], *line;
@@ -263,16 +263,16 @@ static const struct {
     {{"x", "", "^", NULL}, "x \"\" \"^\""},
 };
 
-TEST_EACH(words_become_a_line, COUNT(lines))
+TEST_EACH(arguments_are_quoted_into_a_command_line, COUNT(lines))
 {
     char *line;
 
-    ck_assert_int_eq(wsman_line(lines[_i].argv, &line, &error), BATON_OK);
+    ck_assert_int_eq(wsman_format_command_line(lines[_i].argv, &line, &error), BATON_OK);
     ck_assert_str_eq(line, lines[_i].line);
     free(line);
 }
 
-TEST(what_cmd_would_change_is_refused)
+TEST(arguments_that_cmd_would_change_are_refused)
 {
     static const char *const words[] = {"a\"b", "%PATH%", "a\nb", "a\rb", "\x1b"};
     char *line;
@@ -280,45 +280,45 @@ TEST(what_cmd_would_change_is_refused)
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         const char *argv[] = {"echo", words[i], NULL};
 
-        ck_assert_int_eq(wsman_line(argv, &line, &error), BATON_INVALID);
-        ck_assert_msg(strncmp(error.text, "word 2 ", 7) == 0, "%s", error.text);
+        ck_assert_int_eq(wsman_format_command_line(argv, &line, &error), BATON_INVALID);
+        ck_assert_msg(strncmp(error.text, "argument 2 ", 11) == 0, "%s", error.text);
         ck_assert_ptr_null(line);
     }
 }
 
-TEST(a_line_has_its_length)
+TEST(command_line_length_is_limited)
 {
     char word[WSMAN_LINE_MAX + 1], *line;
     const char *argv[] = {word, NULL};
 
     memset(word, 'x', sizeof word);
     word[WSMAN_LINE_MAX] = '\0';
-    ck_assert_int_eq(wsman_line(argv, &line, &error), BATON_OK);
+    ck_assert_int_eq(wsman_format_command_line(argv, &line, &error), BATON_OK);
     free(line);
     argv[0] = "y";
     const char *longer[] = {"y", word, NULL};
 
-    ck_assert_int_eq(wsman_line(longer, &line, &error), BATON_LIMIT);
+    ck_assert_int_eq(wsman_format_command_line(longer, &line, &error), BATON_LIMIT);
     ck_assert_msg(strstr(error.text, "standard input") != NULL, "%s", error.text);
 }
 
 /* ---- Encrypted messages ---------------------------------------------------------------------- */
 
-TEST(a_sealed_message_is_read_only_if_it_is_whole)
+TEST(encrypted_message_is_read_only_if_complete)
 {
     char signature[] = "sig", data[] = "\0--Encrypted Boundary--\r\n";
     struct wsman_sealed read, sealed = {signature, data, 3, sizeof data};
     size_t len;
-    char *body = wsman_sealed_write(&sealed, true, &len);
+    char *body = wsman_write_encrypted_body(&sealed, true, &len);
 
     ck_assert_ptr_nonnull(
         strstr(body, "\tContent-Type: application/HTTP-Kerberos-session-encrypted\r\n"));
-    ck_assert(wsman_sealed_read(body, len, &read));
+    ck_assert(wsman_parse_encrypted_body(body, len, &read));
     ck_assert_uint_eq(read.signature_len, 3);
     ck_assert_uint_eq(read.data_len, sizeof data);
     ck_assert_mem_eq(read.data, data, sizeof data);
     while (len-- > 0) {
-        ck_assert(!wsman_sealed_read(body, len, &read) || read.data_len < sizeof data);
+        ck_assert(!wsman_parse_encrypted_body(body, len, &read) || read.data_len < sizeof data);
     }
     free(body);
 }
@@ -334,7 +334,7 @@ TEST(a_sealed_message_is_read_only_if_it_is_whole)
     "modules</AV></PR></MS></Obj>"
 
 static const struct {
-    const char *said, *text;
+    const char *raw, *text;
 } clixml[] = {
     {"plain\r\n", NULL},
     {OBJS PROGRESS "</Objs>", ""},
@@ -354,7 +354,7 @@ static const struct {
 
 TEST_EACH(clixml_becomes_its_messages, COUNT(clixml))
 {
-    char *text = wsman_clixml_text(clixml[_i].said, strlen(clixml[_i].said));
+    char *text = wsman_clixml_to_text(clixml[_i].raw, strlen(clixml[_i].raw));
 
     ck_assert_pstr_eq(text, clixml[_i].text);
     free(text);

@@ -1,5 +1,5 @@
-/* A configuration and a policy are loaded, the primary dies and comes back, the journal is written
- * and read. */
+/* Tests batond's main tasks while system calls fail: loading a configuration and a policy, a
+ * failover and failback, and writing and reading the journal. */
 #include "check/loader.h"
 #include "check/simulation.h"
 #include "config/config.h"
@@ -16,7 +16,7 @@
 
 static char folder[64], config_file[100];
 
-/* ---- A configuration is loaded --------------------------------------------------------------- */
+/* ---- Loading a configuration ---- */
 
 static const char config_text[] =
     "<baton>\n"
@@ -64,7 +64,7 @@ static void stop_files(void)
     ck_assert_int_eq(rmdir(folder), 0);
 }
 
-/* Never one that lacks something. */
+/* Asserts that a configuration that loaded successfully is complete. */
 static void check_config(const struct config *it)
 {
     const struct config_group *group = &it->group[0];
@@ -89,7 +89,7 @@ static void check_config(const struct config *it)
     ck_assert_str_eq(group->node[1].ssh.user, "baton");
 }
 
-static enum baton_err tell_config(struct baton_error *error)
+static enum baton_err run_config_load(struct baton_error *error)
 {
     struct config *it = NULL;
     enum baton_err err = config_load(config_file, &it, error);
@@ -101,7 +101,7 @@ static enum baton_err tell_config(struct baton_error *error)
     return err;
 }
 
-/* ---- A policy is loaded ---------------------------------------------------------------------- */
+/* ---- Loading a policy ---- */
 
 static struct config *config;
 
@@ -119,27 +119,27 @@ static void stop_policy(void)
     stop_files();
 }
 
-static enum baton_err tell_policy(struct baton_error *error)
+static enum baton_err run_policy_load(struct baton_error *error)
 {
     struct site site;
     struct policy *policy = NULL;
-    enum baton_err err =
-        loader_group(config, &config->group[0], loader_world(), &site, &policy, error);
+    enum baton_err err = loader_load_group_policy(
+        config, &config->group[0], loader_stub_io_interface(), &site, &policy, error);
 
     policy_free(policy);
     return err;
 }
 
-/* ---- The primary dies, and comes back -------------------------------------------------------- */
+/* ---- Failover and failback ---- */
 
-static struct simulation *stage;
+static struct simulation *simulation;
 static struct scenario *scenario;
 
-static const char scenario_text[] =
-    "return scenario 'there and back' {\n"
-    "  at(60, crash_service 'server01', refuse_start 'server01'), at(400, obey 'server01'),\n"
-    "  expect.active('server02', { by = 300 }),\n"
-    "  expect.active('server01', { by = 1100 }), ends(1100) }\n";
+static const char scenario_text[] = "return scenario 'there and back' {\n"
+                                    "  at(60, crash_service 'server01', refuse_start 'server01'), "
+                                    "at(400, allow_start_stop 'server01'),\n"
+                                    "  expect.active('server02', { by = 300 }),\n"
+                                    "  expect.active('server01', { by = 1100 }), ends(1100) }\n";
 
 static void start_moves(void)
 {
@@ -147,41 +147,44 @@ static void start_moves(void)
 
     start_files();
     ck_assert_msg(
-        simulation_open(config_file, NULL, NULL, &stage, &error) == BATON_OK, "%s", error.text);
+        simulation_load_from_config(config_file, NULL, NULL, &simulation, &error) == BATON_OK, "%s",
+        error.text);
     ck_assert_msg(
         scenario_read(
-            "there.lua", scenario_text, strlen(scenario_text), &stage->site, &scenario, &error) ==
-            BATON_OK,
+            "there.lua", scenario_text, strlen(scenario_text), &simulation->site, &scenario,
+            &error) == BATON_OK,
         "%s", error.text);
 }
 
 static void stop_moves(void)
 {
     scenario_free(scenario);
-    simulation_close(stage);
+    simulation_free(simulation);
     stop_files();
 }
 
-static enum baton_err tell_moves(struct baton_error *error)
+static enum baton_err run_moves(struct baton_error *error)
 {
     struct run_setup setup = {.seed = 1, .scenario = scenario};
     struct run *run = NULL;
     enum baton_err err;
 
-    simulation_setup(stage, &setup);
+    simulation_fill_run_setup(simulation, &setup);
     err = run_new(&setup, &run, error);
     if (err == BATON_OK) {
         err = run_scenario(run, error);
-        ck_assert_int_eq(run_figures(run).two_ms, 0);
-        if (run_controller(run) != NULL) {
-            ck_assert_int_ne(controller_group(run_controller(run))->blocked, GROUP_BLOCKED_FROZEN);
+        ck_assert_int_eq(run_statistics(run).split_brain_ms, 0);
+        if (run_find_first_live_controller(run) != NULL) {
+            ck_assert_int_ne(
+                controller_group(run_find_first_live_controller(run))->blocked,
+                GROUP_BLOCKED_FROZEN);
         }
     }
     run_free(run);
     return err;
 }
 
-/* ---- The journal is written, closed, opened, and remembers ----------------------------------- */
+/* ---- Writing and reopening the journal ---- */
 
 static struct bench bench;
 static int64_t granted; /* the last epoch that was acknowledged */
@@ -196,25 +199,25 @@ static void stop_journal(void)
     bench_end(&bench);
 }
 
-static enum baton_err recall(struct group_memory *memory, struct baton_error *error)
+static enum baton_err open_and_read_journal(struct group_memory *memory, struct baton_error *error)
 {
     static const struct site nodes = {
         .group = "mail", .n_nodes = 2, .node = {{.name = "server01"}, {.name = "server02"}}};
     struct journal_setup setup = {bench.directory, bench.base, bench.keep_ms};
     enum baton_err err = journal_open(&setup, &bench.journal, error);
 
-    return err == BATON_OK ? journal_recall(bench.journal, &nodes, memory, error) : err;
+    return err == BATON_OK ? journal_load_group_state(bench.journal, &nodes, memory, error) : err;
 }
 
-static enum baton_err tell_journal(struct baton_error *error)
+static enum baton_err run_journal_write(struct baton_error *error)
 {
     struct group_memory memory = {.owner = GROUP_NOBODY};
     struct group_record record;
-    enum baton_err err = recall(&memory, error);
+    enum baton_err err = open_and_read_journal(&memory, error);
 
     if (err == BATON_OK) {
         ck_assert_int_ge(memory.epoch, granted);
-        record = bench_record(&bench, GROUP_REC_GRANT);
+        record = bench_new_record(&bench, GROUP_REC_GRANT);
         record.seq = bench.seq = memory.seq_max + 1;
         record.epoch = memory.epoch + 1;
         record.node = (int)(record.epoch % 2);
@@ -227,7 +230,7 @@ static enum baton_err tell_journal(struct baton_error *error)
     }
     bench_close(&bench);
     if (err == BATON_OK) {
-        err = recall(&memory, error);
+        err = open_and_read_journal(&memory, error);
         ck_assert(err != BATON_OK || memory.epoch >= granted);
         bench_close(&bench);
     }
@@ -236,12 +239,12 @@ static enum baton_err tell_journal(struct baton_error *error)
 
 int main(void)
 {
-    static const struct story stories[] = {
-        {"config", start_files, stop_files, tell_config},
-        {"policy", start_policy, stop_policy, tell_policy},
-        {"moves", start_moves, stop_moves, tell_moves},
-        {"journal", start_journal, stop_journal, tell_journal},
+    static const struct fault_scenario scenarios[] = {
+        {"config", start_files, stop_files, run_config_load},
+        {"policy", start_policy, stop_policy, run_policy_load},
+        {"moves", start_moves, stop_moves, run_moves},
+        {"journal", start_journal, stop_journal, run_journal_write},
     };
 
-    return stories_tell(stories, 4);
+    return run_fault_scenarios(scenarios, 4);
 }

@@ -1,5 +1,5 @@
-/* batond itself, as a process: arguments, checks, start, reload, end. Its service is a file
- * for each node on this machine; nothing listens but the control socket. */
+/* Tests batond as a process: arguments, --check, start, reload and shutdown. The managed service is
+ * one local file per node, and only the control socket listens. */
 #include "base/memory.h"
 #include "fixtures/temporary.h"
 #include "unit.h"
@@ -34,8 +34,8 @@ static const char policy[] =
     "},\n"
     "}\n";
 
-/* The same for the simulated world, which is told what each command does and asks. It adds a
- * byte to `beat` with each probe. %s: the body of the resource's status. */
+/* The same policy with `effect` and `query` annotations for the simulator. Each probe appends a
+ * byte to the file `beat`. %s is the body of the resource's status function. */
 static const char simulated[] =
     "local function command(verb, program, option)\n"
     "  return function(node)\n"
@@ -45,7 +45,7 @@ static const char simulated[] =
     "end\n"
     "local function state(node)\n"
     "  local result = node:exec { command = { 'test', '-e', param.up .. node.name },\n"
-    "    timeout = 2, asks = 'service:file.running' }\n"
+    "    timeout = 2, query = 'service:file.running' }\n"
     "  return result.ok and 'running' or result.failed and 'stopped' or nil, result.detail\n"
     "end\n"
     "local file = require('resource').new { kind = 'test', name = 'file',\n"
@@ -57,7 +57,7 @@ static const char simulated[] =
     "  transitions = { { from = 'Standby', to = 'FailingOver', when = active_unhealthy_for(6) } "
     "},\n"
     "}\n";
-/* The slow one keeps the explorer busy until its time is over. */
+/* Status functions. `slow` keeps the explorer busy until its time limit. */
 static const char honest[] = "return state(node)",
                   slow[] = "for _ = 1, 200000 do end return state(node)",
                   blind[] = "return 'stopped', 'it never runs'";
@@ -65,7 +65,7 @@ static const char honest[] = "return state(node)",
 static char folder[64], config[100], out[1 << 16];
 static int code, notify_fd;
 
-static void put_file(const char *name, const char *text)
+static void write_file(const char *name, const char *text)
 {
     char path[160];
     FILE *file;
@@ -78,15 +78,15 @@ static void put_file(const char *name, const char *text)
     ck_assert_int_eq(chmod(path, 0644), 0);
 }
 
-static void put_simulated(const char *status)
+static void write_simulated_policy(const char *status)
 {
     char text[4096];
 
     snprintf(text, sizeof text, simulated, status);
-    put_file("policy.lua", text);
+    write_file("policy.lua", text);
 }
 
-static bool is_there(const char *name)
+static bool file_exists(const char *name)
 {
     char path[160];
 
@@ -98,7 +98,7 @@ static const char *floating = ""; /* the first elements of every group, such as 
 static const char *settings = "<state directory=\"state\"/><log to=\"stderr\" level=\"info\"/>";
 static const char *server02 = "127.0.0.2", *beat = "beat";
 
-static void put_config(const char *second_policy)
+static void write_config(const char *second_policy)
 {
     static const char group[] = "<group name=\"%s\">%s<policy file=\"%s\">"
                                 "<set name=\"up\" value=\"%s/up-%s-\"/>"
@@ -123,22 +123,22 @@ static void put_config(const char *second_policy)
             folder, beat, server02);
     }
     snprintf(text + used, sizeof text - used, "</baton>\n");
-    put_file("baton.xml", text);
+    write_file("baton.xml", text);
 }
 
 static void set_up(void)
 {
-    static const struct timeval patience = {20, 0}; /* with a daemon that has died */
+    static const struct timeval timeout = {20, 0}; /* receive timeout, in case batond dies */
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
     snprintf(folder, sizeof folder, "%s/baton-daemon-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(config, sizeof config, "%s/baton.xml", folder);
-    put_file("policy.lua", policy);
-    put_config(NULL);
+    write_file("policy.lua", policy);
+    write_config(NULL);
     notify_fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     snprintf(address.sun_path, sizeof address.sun_path, "%s/notify", folder);
-    ck_assert_int_eq(setsockopt(notify_fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
+    ck_assert_int_eq(setsockopt(notify_fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout), 0);
     ck_assert_int_eq(bind(notify_fd, (struct sockaddr *)&address, sizeof address), 0);
     setenv("NOTIFY_SOCKET", address.sun_path, 1);
     setenv("LC_ALL", "C", 1);
@@ -150,9 +150,9 @@ static void tear_down(void)
     ck_assert_msg(temporary_remove(folder), "%s can't be removed", folder);
 }
 
-/* ---- Running -------------------------------------------------------------------------- */
+/* ---- Running batond ---- */
 
-static pid_t start(int *from, char *const argv[])
+static pid_t spawn_batond(int *from, char *const argv[])
 {
     int fd[2];
     pid_t pid;
@@ -172,35 +172,35 @@ static pid_t start(int *from, char *const argv[])
     return pid;
 }
 
-static int newest_says = -1; /* the output of the daemon that was started last */
+static int last_output_fd = -1; /* output pipe of the most recently started batond */
 
 static pid_t start_daemon(int *from)
 {
     char *const argv[] = {(char *)"batond", (char *)"--config", config, NULL};
-    pid_t pid = start(from, argv);
+    pid_t pid = spawn_batond(from, argv);
 
-    newest_says = *from;
+    last_output_fd = *from;
     return pid;
 }
 
-static size_t heard; /* so much of what the daemon says is in `out` already */
+static size_t out_len; /* bytes of batond's output already read into `out` */
 
-static void wait_until_it_says(int from, const char *part)
+static void wait_for_output(int from, const char *part)
 {
     ssize_t n;
 
     while (strstr(out, part) == NULL) {
-        n = read(from, out + heard, sizeof out - 1 - heard);
-        ck_assert_msg(n > 0, "does not say \"%s\":\n%s", part, out);
-        heard += (size_t)n;
-        out[heard] = '\0';
+        n = read(from, out + out_len, sizeof out - 1 - out_len);
+        ck_assert_msg(n > 0, "output lacks \"%s\":\n%s", part, out);
+        out_len += (size_t)n;
+        out[out_len] = '\0';
     }
 }
 
-/* Read what is left and the exit code. */
-static void finish(pid_t pid, int from)
+/* Reads the remaining output into `out` and stores the exit code in `code`. */
+static void wait_for_exit(pid_t pid, int from)
 {
-    size_t used = heard;
+    size_t used = out_len;
     ssize_t n;
     int status;
 
@@ -208,32 +208,32 @@ static void finish(pid_t pid, int from)
         used += (size_t)n;
     }
     out[used] = '\0';
-    heard = 0;
+    out_len = 0;
     close(from);
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_msg(WIFEXITED(status), "batond died by signal %d: %s", WTERMSIG(status), out);
     code = WEXITSTATUS(status);
 }
 
-static void run(char *const argv[])
+static void run_batond(char *const argv[])
 {
     int from;
-    pid_t pid = start(&from, argv);
+    pid_t pid = spawn_batond(&from, argv);
 
-    finish(pid, from);
+    wait_for_exit(pid, from);
 }
 
 static void check_config(void)
 {
-    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--check", NULL});
+    run_batond((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--check", NULL});
 }
 
-static void says(const char *part)
+static void assert_output(const char *part)
 {
-    ck_assert_msg(strstr(out, part) != NULL, "does not say \"%s\":\n%s", part, out);
+    ck_assert_msg(strstr(out, part) != NULL, "output lacks \"%s\":\n%s", part, out);
 }
 
-/* The daemon says so itself. */
+/* Waits until batond sends `state` to NOTIFY_SOCKET. */
 static void wait_for_state(const char *state)
 {
     char text[256];
@@ -242,17 +242,18 @@ static void wait_for_state(const char *state)
     do {
         n = recv(notify_fd, text, sizeof text - 1, 0);
         if (n <= 0) {
-            fcntl(newest_says, F_SETFL, O_NONBLOCK);
-            n = read(newest_says, out, 2000);
-            ck_abort_msg("batond does not say %s, but:\n%.*s", state, n > 0 ? (int)n : 0, out);
+            fcntl(last_output_fd, F_SETFL, O_NONBLOCK);
+            n = read(last_output_fd, out, 2000);
+            ck_abort_msg(
+                "batond did not notify %s; its output:\n%.*s", state, n > 0 ? (int)n : 0, out);
         }
         text[n] = '\0';
     } while (strncmp(text, state, strlen(state)) != 0);
 }
 
-/* ---- A reload's child ----------------------------------------------------------------- */
+/* ---- The policy check that a reload spawns ---- */
 
-static int64_t size_of(const char *name)
+static int64_t get_file_size(const char *name)
 {
     struct stat status;
     char path[160];
@@ -261,15 +262,15 @@ static int64_t size_of(const char *name)
     return stat(path, &status) == 0 ? (int64_t)status.st_size : -1;
 }
 
-static void pause_a_little(void)
+static void sleep_briefly(void)
 {
     static const struct timespec little = {0, 2000000};
 
     nanosleep(&little, NULL);
 }
 
-/* Is this the check that a daemon runs, past the shell that starts it? */
-static bool is_check(pid_t pid)
+/* Returns true if `pid` is the `--for-reload` check itself, not the shell that starts it. */
+static bool is_reload_check(pid_t pid)
 {
     char path[64], words[4096];
     ssize_t n, i;
@@ -291,8 +292,8 @@ static bool is_check(pid_t pid)
     return false;
 }
 
-/* A child of this process that is a check, or (`any`) whatever it is; -1: there is none. */
-static pid_t child_of(pid_t parent, bool any)
+/* Returns a child of `parent` that is a reload check, or any child if `any`; -1 if none exists. */
+static pid_t find_child(pid_t parent, bool any)
 {
     char path[64], text[256], *at, *end;
     ssize_t n;
@@ -311,34 +312,34 @@ static pid_t child_of(pid_t parent, bool any)
         if (end == at) {
             return -1;
         }
-        if (any || is_check(pid)) {
+        if (any || is_reload_check(pid)) {
             return pid;
         }
     }
 }
 
-/* The check that a reload has begun, stopped where it is; `exploring`: not before it has read
- * all, and has a worker. */
-static pid_t catch_check(pid_t daemon, bool exploring)
+/* Waits for the check spawned by a reload, stops it with SIGSTOP and returns its pid. If
+ * `exploring`, first waits until the check has read its files and started a worker. */
+static pid_t suspend_reload_check(pid_t daemon, bool exploring)
 {
     int tries;
 
     for (tries = 0; tries < 5000; tries++) {
-        pid_t pid = child_of(daemon, false);
+        pid_t pid = find_child(daemon, false);
 
-        if (pid > 0 && (!exploring || child_of(pid, true) > 0)) {
+        if (pid > 0 && (!exploring || find_child(pid, true) > 0)) {
             ck_assert_int_eq(kill(-pid, SIGSTOP), 0);
             return pid;
         }
-        pause_a_little();
+        sleep_briefly();
     }
     ck_abort_msg("no check was seen to run");
     return -1;
 }
 
-/* Wait until nobody of this process group is left. `ours`: its parent is dead, so its leader
- * became ours; it must have been killed, not have come to its own end. */
-static void wait_until_gone(pid_t group, bool ours)
+/* Waits until a process group is empty. If `ours`, the leader was reparented to this process, and
+ * must have been killed by SIGKILL rather than have exited. */
+static void wait_for_process_group_exit(pid_t group, bool ours)
 {
     bool killed = false;
     int tries, status;
@@ -353,69 +354,69 @@ static void wait_until_gone(pid_t group, bool ours)
             ck_assert_msg(killed || !ours, "the check went on after its daemon's death");
             return;
         }
-        pause_a_little();
+        sleep_briefly();
     }
     ck_abort_msg("the check outlives the daemon");
 }
 
-static void beats_on(void)
+static void assert_probes_running(void)
 {
-    int64_t before = size_of("beat");
+    int64_t before = get_file_size("beat");
     int tries;
 
-    for (tries = 0; tries < 5000 && size_of("beat") < before + 3; tries++) {
-        pause_a_little();
+    for (tries = 0; tries < 5000 && get_file_size("beat") < before + 3; tries++) {
+        sleep_briefly();
     }
-    ck_assert_int_ge(size_of("beat"), before + 3);
+    ck_assert_int_ge(get_file_size("beat"), before + 3);
 }
 
 /* ---- Tests ---------------------------------------------------------------------------- */
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(wrong_arguments_end_with_2)
+TEST(wrong_arguments_exit_with_2)
 {
-    run((char *[]){(char *)"batond", NULL});
+    run_batond((char *[]){(char *)"batond", NULL});
     ck_assert_int_eq(code, 2);
-    says("--config FILE");
-    run((char *[]){(char *)"batond", (char *)"--dance", NULL});
+    assert_output("--config FILE");
+    run_batond((char *[]){(char *)"batond", (char *)"--dance", NULL});
     ck_assert_int_eq(code, 2);
-    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"more", NULL});
+    run_batond((char *[]){(char *)"batond", (char *)"--config", config, (char *)"more", NULL});
     ck_assert_int_eq(code, 2);
-    run((char *[]){(char *)"batond", (char *)"--help", NULL});
+    run_batond((char *[]){(char *)"batond", (char *)"--help", NULL});
     ck_assert_int_eq(code, 0);
-    says("SIGHUP");
+    assert_output("SIGHUP");
 }
 
 TEST(the_check_starts_nothing)
 {
     check_config();
     ck_assert_msg(code == 0, "%s", out);
-    ck_assert(!is_there("state"));
-    ck_assert(!is_there("control.sock"));
+    ck_assert(!file_exists("state"));
+    ck_assert(!file_exists("control.sock"));
 }
 
-TEST(the_check_finds_what_is_wrong_with_each_policy)
+TEST(check_reports_the_errors_of_each_policy)
 {
-    put_file("policy.lua", "return policy {\n  probes = }\n");
-    put_file("web.lua", "return policy {\n\n  strat = 1 }\n");
-    put_config("web.lua");
+    write_file("policy.lua", "return policy {\n  probes = }\n");
+    write_file("web.lua", "return policy {\n\n  strat = 1 }\n");
+    write_config("web.lua");
     check_config();
     ck_assert_int_eq(code, 1);
-    says("policy.lua:2:");
-    says("web.lua:3:");
+    assert_output("policy.lua:2:");
+    assert_output("web.lua:3:");
 }
 
-TEST(a_configuration_that_is_missing_or_malformed_ends_with_1)
+TEST(missing_or_malformed_configuration_exits_with_1)
 {
-    put_file("baton.xml", "<baton>\n<grup/></baton>\n");
+    write_file("baton.xml", "<baton>\n<grup/></baton>\n");
     check_config();
     ck_assert_int_eq(code, 1);
-    says("baton.xml:2:");
+    assert_output("baton.xml:2:");
     unlink(config);
     check_config();
     ck_assert_int_eq(code, 1);
-    says("baton.xml");
+    assert_output("baton.xml");
 }
 
 TEST(one_bad_policy_keeps_the_daemon_from_starting)
@@ -423,94 +424,96 @@ TEST(one_bad_policy_keeps_the_daemon_from_starting)
     int from;
     pid_t pid;
 
-    put_file("web.lua", "return 5\n");
-    put_config("web.lua");
+    write_file("web.lua", "return 5\n");
+    write_config("web.lua");
     pid = start_daemon(&from);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_int_eq(code, 1);
-    says("web.lua:1:");
-    ck_assert(!is_there("control.sock"));
+    assert_output("web.lua:1:");
+    ck_assert(!file_exists("control.sock"));
 }
 
-TEST(it_starts_tells_systemd_and_ends_without_touching_the_service)
+TEST(daemon_notifies_systemd_and_exits_without_touching_the_service)
 {
     int from;
     pid_t pid;
 
-    put_file("up-mail-server01", "");
+    write_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    ck_assert(is_there("control.sock"));
+    ck_assert(file_exists("control.sock"));
     kill(pid, SIGTERM);
     wait_for_state("STOPPING=1");
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    says("SIGTERM: ending; every service stays where it is");
-    ck_assert(!is_there("control.sock"));
-    ck_assert(is_there("up-mail-server01"));
-    ck_assert(!is_there("up-mail-server02"));
+    assert_output("SIGTERM: exiting; all services keep running");
+    ck_assert(!file_exists("control.sock"));
+    ck_assert(file_exists("up-mail-server01"));
+    ck_assert(!file_exists("up-mail-server02"));
 }
 
-TEST(a_reload_with_an_error_changes_nothing_and_says_so)
+TEST(failed_reload_changes_nothing_and_is_logged)
 {
     int from;
     pid_t pid;
 
-    put_file("up-mail-server01", ""); /* else it is being started, and nothing reloaded */
+    write_file("up-mail-server01", ""); /* otherwise a start is in progress and delays the reload */
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    put_file("policy.lua", "return policy {\n  probes = }\n");
+    write_file("policy.lua", "return policy {\n  probes = }\n");
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
-    put_file("policy.lua", policy);
+    write_file("policy.lua", policy);
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
-    put_file("other.lua", policy);
-    put_config("other.lua");
+    write_file("other.lua", policy);
+    write_config("other.lua");
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
     kill(pid, SIGINT);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    says("not reloaded, nothing has changed");
-    says("policy.lua:2:");
-    says("event=daemon text=\"reloaded ");
-    says("group=web event=daemon text=\"new group, from ");
+    assert_output("not reloaded, nothing has changed");
+    assert_output("policy.lua:2:");
+    assert_output("event=daemon text=\"reloaded ");
+    assert_output("group=web event=daemon text=\"new group, from ");
 }
 
 static void reload_with(pid_t pid, const char *element)
 {
     floating = element;
-    put_config(NULL);
+    write_config(NULL);
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
 }
 
-/* Nobody would look at the old one any more. */
-TEST(a_server_that_serves_does_not_become_another_machine_by_a_reload)
+/* The service on the old machine would no longer be monitored. */
+TEST(reload_cannot_change_the_address_of_the_active_node)
 {
     int from;
     pid_t pid;
 
-    put_file("up-mail-server02", "");
+    write_file("up-mail-server02", "");
     pid = start_daemon(&from);
-    wait_until_it_says(from, "event=adopted");
+    wait_for_output(from, "event=adopted");
     server02 = "127.0.0.3";
     reload_with(pid, "");
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
     ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
-    says("server02 now names another machine or another way to reach it, but the old one serves "
-         "and would keep running. Move the service away first (baton failover mail), then reload");
+    assert_output(
+        "server02 now names another machine or transport, but the service is running on the old "
+        "machine and would keep running. Move the service away first (baton failover mail), then "
+        "reload");
 }
 
 /* One resource, which runs where the file "up-mail-NODE" exists; only server01 is reachable. */
-static void put_resource(const char *name, const char *detail)
+static void write_resource_policy(const char *name, const char *detail)
 {
     char text[1024];
 
@@ -521,89 +524,89 @@ static void put_resource(const char *name, const char *detail)
         "  kind = 'test', name = '%s', start = { 'true' }, stop = { 'true' },\n"
         "  status = { 'echo', 'running: %s' } } } }\n",
         name, detail);
-    put_file("policy.lua", text);
+    write_file("policy.lua", text);
 }
 
 static const char *const changed_resources[][2] = {{"other", "up"}, {"db", "elsewhere"}};
 
-TEST_EACH(a_changed_resource_is_still_seen_after_a_reload_or_a_restart, 4)
+TEST_EACH(resource_change_is_detected_after_a_reload_or_a_restart, 4)
 {
     int from;
     pid_t pid;
 
-    put_resource("db", "up");
+    write_resource_policy("db", "up");
     pid = start_daemon(&from);
-    wait_until_it_says(from, "event=blocked");
-    put_resource(changed_resources[_i % 2][0], changed_resources[_i % 2][1]);
+    wait_for_output(from, "event=blocked");
+    write_resource_policy(changed_resources[_i % 2][0], changed_resources[_i % 2][1]);
     if (_i < 2) {
         reload_with(pid, "");
     } else {
         kill(pid, SIGTERM);
-        finish(pid, from);
+        wait_for_exit(pid, from);
         pid = start_daemon(&from);
     }
-    wait_until_it_says(from, "db keeps its previous configuration until the next move");
+    wait_for_output(from, "db keeps its previous configuration until the next move");
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
 }
 
-TEST(a_server_that_is_stopped_becomes_another_machine_by_a_reload)
+TEST(reload_can_change_the_address_of_a_stopped_node)
 {
     int from;
     pid_t pid;
 
-    put_file("up-mail-server01", "");
+    write_file("up-mail-server01", "");
     pid = start_daemon(&from);
-    wait_until_it_says(from, "event=adopted");
+    wait_for_output(from, "event=adopted");
     server02 = "127.0.0.3";
     reload_with(pid, "");
     kill(pid, SIGTERM);
-    finish(pid, from);
-    says("event=daemon text=\"reloaded ");
+    wait_for_exit(pid, from);
+    assert_output("event=daemon text=\"reloaded ");
 }
 
 #define STATE "<state directory=\"state\"/>"
 
 static const struct {
-    const char *settings, *of_group, *says;
+    const char *settings, *of_group, *expected;
 } startup_settings[] = {
     {STATE, "<fencing-tokens directory=\"/nowhere\"/>",
      "the fencing token on server01 has changed"},
     {STATE, "<fencing-tokens keep=\"no\"/>", "the fencing token on server01 has changed"},
-    {"<state directory=\"other\"/>", "", "<state directory> has changed; that takes a restart"},
+    {"<state directory=\"other\"/>", "", "<state directory> has changed; this requires a restart"},
     {"<state directory=\"state\" keep=\"1d\"/>", "", "<state keep> has changed"},
     {STATE "<log to=\"syslog\"/>", "", "<log to> has changed"},
 };
 
-TEST_EACH(a_reload_refuses_what_only_a_start_applies, COUNT(startup_settings))
+TEST_EACH(reload_refuses_settings_that_require_a_restart, COUNT(startup_settings))
 {
     int from;
     pid_t pid;
 
-    put_file("up-mail-server01", "");
+    write_file("up-mail-server01", "");
     pid = start_daemon(&from);
-    wait_until_it_says(from, "event=adopted");
+    wait_for_output(from, "event=adopted");
     settings = startup_settings[_i].settings;
     reload_with(pid, startup_settings[_i].of_group);
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_ptr_null(strstr(out, "event=daemon text=\"reloaded "));
-    says(startup_settings[_i].says);
+    assert_output(startup_settings[_i].expected);
 }
 
-TEST(the_check_explores)
+TEST(check_explores_the_policy)
 {
-    put_simulated(honest);
+    write_simulated_policy(honest);
     check_config();
     ck_assert_msg(code == 0, "%s", out);
-    says("mail: ");
-    says(" runs in ");
-    put_simulated(blind);
+    assert_output("mail: ");
+    assert_output(" runs in ");
+    write_simulated_policy(blind);
     check_config();
     ck_assert_int_eq(code, 1);
-    says("policy.lua:15: exploration: ");
-    says("--group mail --out FILE)");
+    assert_output("policy.lua:15: exploration: ");
+    assert_output("--group mail --out FILE)");
 }
 
 TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
@@ -611,77 +614,78 @@ TEST(a_reload_whose_policy_fails_when_explored_keeps_the_old_one)
     int from;
     pid_t pid;
 
-    put_file("up-mail-server01", ""); /* nothing is started, so a reload may come at once */
+    write_file("up-mail-server01", ""); /* no start is needed, so a reload is possible at once */
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    put_simulated(blind);
+    write_simulated_policy(blind);
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
-    ck_assert_int_eq(size_of("beat"), -1); /* that one was never run */
-    put_simulated(honest);
+    ck_assert_int_eq(get_file_size("beat"), -1); /* the rejected policy never ran */
+    write_simulated_policy(honest);
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
-    beats_on();
+    assert_probes_running();
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    says("not reloaded, nothing has changed");
-    says("policy.lua:15: exploration: ");
-    says("event=daemon text=\"reloaded ");
+    assert_output("not reloaded, nothing has changed");
+    assert_output("policy.lua:15: exploration: ");
+    assert_output("event=daemon text=\"reloaded ");
 }
 
-TEST(the_loop_goes_on_while_a_reload_is_checked_and_one_more_waits)
+TEST(probes_continue_during_a_reload_check_and_a_second_reload_is_queued)
 {
     int from;
     pid_t pid, check;
 
-    put_simulated(slow);
-    put_file("up-mail-server01", "");
+    write_simulated_policy(slow);
+    write_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    beats_on();
+    assert_probes_running();
     kill(pid, SIGHUP);
-    check = catch_check(pid, true);
-    beats_on();
-    put_file("policy.lua", "return policy {\n  probes = }\n"); /* it has read the other one */
+    check = suspend_reload_check(pid, true);
+    assert_probes_running();
+    /* the running check has already read the old file */
+    write_file("policy.lua", "return policy {\n  probes = }\n");
     kill(pid, SIGHUP);
-    beats_on();
+    assert_probes_running();
     kill(-check, SIGCONT);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
-    wait_for_state("RELOADING=1"); /* what came after READY=1 is not forgotten */
+    wait_for_state("RELOADING=1"); /* the second SIGHUP was queued */
     wait_for_state("READY=1");
-    beats_on();
+    assert_probes_running();
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    says("policy.lua:2:");
+    assert_output("policy.lua:2:");
 }
 
-TEST(a_policy_that_changes_while_it_is_checked_is_not_taken)
+TEST(policy_modified_during_its_check_is_rejected)
 {
     int from;
     pid_t pid, check;
 
-    put_simulated(slow);
-    put_file("up-mail-server01", "");
+    write_simulated_policy(slow);
+    write_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
     kill(pid, SIGHUP);
-    check = catch_check(pid, true);
-    put_file("policy.lua", policy);
+    check = suspend_reload_check(pid, true);
+    write_file("policy.lua", policy);
     kill(-check, SIGCONT);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    says("has changed while it was checked; reload again");
+    assert_output("has changed while it was checked; reload again");
 }
 
-static void die_without_a_word(pid_t pid, int from)
+static void kill_daemon(pid_t pid, int from)
 {
     kill(pid, SIGKILL);
     ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
@@ -694,38 +698,39 @@ TEST(a_check_never_outlives_its_daemon)
     pid_t pid, check;
 
     ck_assert_int_eq(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
-    put_simulated(slow);
-    put_file("up-mail-server01", "");
+    write_simulated_policy(slow);
+    write_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
     kill(pid, SIGHUP);
-    check = catch_check(pid, true);
+    check = suspend_reload_check(pid, true);
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    wait_until_gone(check, false);
+    wait_for_process_group_exit(check, false);
 
     pid = start_daemon(&from);
     wait_for_state("READY=1");
     kill(pid, SIGHUP);
-    check = catch_check(pid, true);
-    die_without_a_word(pid, from);
+    check = suspend_reload_check(pid, true);
+    kill_daemon(pid, from);
     kill(-check, SIGCONT);
-    wait_until_gone(check, true);
+    wait_for_process_group_exit(check, true);
 
     pid = start_daemon(&from);
     wait_for_state("READY=1");
     kill(pid, SIGHUP);
-    check = catch_check(pid, false); /* it may not know yet whose it is */
-    die_without_a_word(pid, from);
+    check =
+        suspend_reload_check(pid, false); /* possibly before the check has identified its parent */
+    kill_daemon(pid, from);
     kill(-check, SIGCONT);
-    wait_until_gone(check, true);
+    wait_for_process_group_exit(check, true);
     while (waitpid(-1, NULL, 0) > 0) { /* a probe of the dead daemon may still write its file */
     }
 }
 
-/* A request to the control socket; what it answers is in `out`. */
-static void ask(const char *request)
+/* Sends a request to the control socket and stores the response in `out`. */
+static void send_request(const char *request)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -742,8 +747,8 @@ static void ask(const char *request)
     close(fd);
 }
 
-/* From now on that process gets no more than a little. */
-static void leave_little_memory(pid_t pid)
+/* Limits the address space of `pid` to its current size plus 4 MiB. */
+static void limit_address_space(pid_t pid)
 {
     struct rlimit limit = {0, RLIM_INFINITY};
     unsigned long pages;
@@ -759,7 +764,7 @@ static void leave_little_memory(pid_t pid)
     ck_assert_int_eq(prlimit(pid, RLIMIT_AS, &limit, NULL), 0);
 }
 
-TEST(without_memory_it_ends_and_the_next_one_goes_on)
+TEST(daemon_exits_when_out_of_memory_and_resumes_after_restart)
 {
     int from;
     pid_t pid, check;
@@ -768,32 +773,32 @@ TEST(without_memory_it_ends_and_the_next_one_goes_on)
         puts("skipped: a sanitizer has an allocator of its own");
         return;
     }
-    put_file("up-mail-server01", "");
-    put_simulated(slow);
-    put_file("up-mail-server01", "");
+    write_file("up-mail-server01", "");
+    write_simulated_policy(slow);
+    write_file("up-mail-server01", "");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    ask("POST /v1/groups/mail/pause HTTP/1.0\r\nContent-Type: application/json\r\n"
-        "Content-Length: 22\r\n\r\n{\"reason\":\"new disks\"}");
-    says("\"ok\":true");
+    send_request("POST /v1/groups/mail/pause HTTP/1.0\r\nContent-Type: application/json\r\n"
+                 "Content-Length: 22\r\n\r\n{\"reason\":\"new disks\"}");
+    assert_output("\"ok\":true");
     kill(pid, SIGHUP);
-    check = catch_check(pid, true);
-    leave_little_memory(pid); /* it reads its configuration when the check has ended */
+    check = suspend_reload_check(pid, true);
+    limit_address_space(pid); /* batond reads its configuration after the check ends */
     kill(-check, SIGCONT);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == MEMORY_EXIT, "%d: %s", code, out);
-    says("batond: out of memory (");
-    ck_assert(is_there("up-mail-server01"));
+    assert_output("batond: out of memory (");
+    ck_assert(file_exists("up-mail-server01"));
 
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    ask("GET /v1/groups HTTP/1.0\r\n\r\n");
-    says("\"paused\":true");
-    says("new disks");
+    send_request("GET /v1/groups HTTP/1.0\r\n\r\n");
+    assert_output("\"paused\":true");
+    assert_output("new disks");
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_int_eq(code, 0);
-    ck_assert(is_there("up-mail-server01"));
+    ck_assert(file_exists("up-mail-server01"));
 }
 
 TEST(a_second_daemon_on_the_same_state_is_refused)
@@ -803,18 +808,18 @@ TEST(a_second_daemon_on_the_same_state_is_refused)
 
     wait_for_state("READY=1");
     second = start_daemon(&second_from);
-    finish(second, second_from);
+    wait_for_exit(second, second_from);
     ck_assert_int_eq(code, 1);
-    ck_assert(is_there("control.sock"));
+    ck_assert(file_exists("control.sock"));
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_int_eq(code, 0);
 }
 
-/* ---- A Baton on every node ---- */
+/* ---- Peer mode ---- */
 
-/* There is no store at that address: what a daemon makes of that is none of these tests. */
-static void put_peers(const char *inside)
+/* Writes a peer configuration. Its etcd endpoint is unreachable, which these tests ignore. */
+static void write_peer_config(const char *inside)
 {
     static const char group[] = "<group name=\"%s\"><policy file=\"policy.lua\">"
                                 "<set name=\"up\" value=\"%s/up-%s-\"/></policy>"
@@ -824,7 +829,7 @@ static void put_peers(const char *inside)
     char text[2048];
     size_t used;
 
-    setenv("BATON_GUARDIAN", "/bin/false", 1); /* a real one would outlive the test */
+    setenv("BATON_GUARDIAN", "/bin/false", 1); /* a real guardian would outlive the test */
     used = (size_t)snprintf(
         text, sizeof text,
         "<baton><state directory=\"state\"/><control socket=\"%s/control.sock\"/>"
@@ -837,44 +842,46 @@ static void put_peers(const char *inside)
     used +=
         (size_t)snprintf(text + used, sizeof text - used, group, "web", folder, "web", "server03");
     snprintf(text + used, sizeof text - used, "</baton>\n");
-    put_file("baton.xml", text);
+    write_file("baton.xml", text);
 }
 
-TEST(which_node_it_is_can_be_said_and_is_checked)
+TEST(node_option_selects_and_validates_the_local_node)
 {
-    put_peers("<lease ttl='10s'/>");
+    write_peer_config("<lease ttl='10s'/>");
     check_config();
     ck_assert_int_eq(code, 1);
-    says("baton.xml:2: <peers>: which node is this one?");
-    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--check",
-                   (char *)"--node", (char *)"server03", NULL});
+    assert_output("baton.xml:2: <peers>: can't identify the local node:");
+    run_batond((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--check",
+                          (char *)"--node", (char *)"server03", NULL});
     ck_assert_msg(code == 0, "%s", out);
-    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
-                   (char *)"server09", NULL});
+    run_batond((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
+                          (char *)"server09", NULL});
     ck_assert_int_eq(code, 1);
-    says("--node server09 is none of them (server01, server02, server03)");
-    ck_assert(!is_there("control.sock"));
+    assert_output("--node server09 is not among the nodes (server01, server02, server03)");
+    ck_assert(!file_exists("control.sock"));
 }
 
 TEST_EACH(a_peer_refuses_two_groups_that_it_cannot_tell_apart, 2)
 {
-    put_peers("");
-    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
-                   (char *)"server02", _i == 0 ? (char *)"--check" : NULL, NULL});
+    write_peer_config("");
+    run_batond((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
+                          (char *)"server02", _i == 0 ? (char *)"--check" : NULL, NULL});
     ck_assert_int_eq(code, 1);
-    says("groups \"mail\" and \"web\" have no address, and their resources have the same names");
+    assert_output(
+        "groups \"mail\" and \"web\" have no address, and their resources have the same names");
 }
 
-TEST(a_lease_that_is_too_short_does_not_start)
+TEST(too_short_lease_prevents_the_start)
 {
-    put_peers("<lease ttl='7s'/>");
-    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
-                   (char *)"server01", NULL});
+    write_peer_config("<lease ttl='7s'/>");
+    run_batond((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--node",
+                          (char *)"server01", NULL});
     ck_assert_int_eq(code, 1);
-    says("baton.xml:2: <lease>: 2 × 2 s renew + 3 s stop + 1.5 s guardian + 1 s margin = 9.5 s");
+    assert_output(
+        "baton.xml:2: <lease>: 2 × 2 s renew + 3 s stop + 1.5 s guardian + 1 s margin = 9.5 s");
 }
 
-TEST(the_check_finds_what_the_guardian_will_miss)
+TEST(check_warns_about_a_missing_watchdog_device)
 {
     char text[2048];
 
@@ -888,20 +895,21 @@ TEST(the_check_finds_what_the_guardian_will_miss)
         "<node name=\"server01\" address=\"127.0.0.1\" priority=\"1\"/>"
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"/></group></baton>\n",
         SOURCE_DIR, folder, folder);
-    put_file("baton.xml", text);
+    write_file("baton.xml", text);
     check_config();
     ck_assert_msg(code == 0, "%s", out);
-    says("baton.xml:2: warning: <guardian>: watchdog ");
-    says("/watchdog7: No such file or directory. Without it this node takes no baton");
+    assert_output("baton.xml:2: warning: <guardian>: watchdog ");
+    assert_output(
+        "/watchdog7: No such file or directory. Without a watchdog this node can't become active");
 }
 
-TEST(there_is_no_shadow_among_peers)
+TEST(shadow_mode_is_refused_in_peer_mode)
 {
-    put_peers("<lease ttl='10s'/>");
-    run((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--shadow",
-                   (char *)"--node", (char *)"server01", NULL});
+    write_peer_config("<lease ttl='10s'/>");
+    run_batond((char *[]){(char *)"batond", (char *)"--config", config, (char *)"--shadow",
+                          (char *)"--node", (char *)"server01", NULL});
     ck_assert_int_eq(code, 1);
-    says("baton.xml:2: with <peers> there is no shadow");
+    assert_output("baton.xml:2: --shadow can't be used with <peers>");
 }
 
 TEST(a_disabled_guardian_is_logged)
@@ -911,46 +919,47 @@ TEST(a_disabled_guardian_is_logged)
     int from;
     pid_t pid;
 
-    put_peers("<guardian enabled='no'/>");
-    pid = start(&from, argv);
+    write_peer_config("<guardian enabled='no'/>");
+    pid = spawn_batond(&from, argv);
     wait_for_state("READY=1");
     kill(pid, SIGTERM);
-    finish(pid, from);
-    says("there is no guardian");
+    wait_for_exit(pid, from);
+    assert_output("there is no guardian");
 }
 
-TEST(a_reload_takes_no_other_lease)
+TEST(reload_refuses_changed_lease_settings)
 {
     char *const argv[] = {(char *)"batond", (char *)"--config", config,
                           (char *)"--node", (char *)"server01", NULL};
     int from;
     pid_t pid;
 
-    put_peers("<lease ttl='10s'/>");
-    pid = start(&from, argv);
+    write_peer_config("<lease ttl='10s'/>");
+    pid = spawn_batond(&from, argv);
     wait_for_state("READY=1");
-    put_peers("<lease ttl='20s'/>");
+    write_peer_config("<lease ttl='20s'/>");
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
-    put_peers("<lease ttl='10s'/>");
+    write_peer_config("<lease ttl='10s'/>");
     kill(pid, SIGHUP);
     wait_for_state("RELOADING=1");
     wait_for_state("READY=1");
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_msg(code == 0, "%s", out);
-    says("this is server01, one of several Batons");
-    says("not watched: server01 is not one of its nodes");
-    says("not reloaded, nothing has changed");
-    says("baton.xml:2: <peers> has changed");
-    says("event=daemon text=\"reloaded ");
+    assert_output("this is node server01, in peer mode");
+    assert_output("does not manage the group: server01 is not one of its nodes");
+    assert_output("not reloaded, nothing has changed");
+    assert_output("baton.xml:2: <peers> has changed");
+    assert_output("event=daemon text=\"reloaded ");
 }
 
-/* ---- Rights --------------------------------------------------------------------------- */
+/* ---- Privileges ---- */
 
-/* Where its user finds all that it needs, and another one could change none of it. */
-static void put_all_for(const char *user)
+/* Writes a configuration for `user` and copies the Lua library, readable by all and writable only
+ * by the owner. */
+static void write_config_for_user(const char *user)
 {
     char text[2048], line[256];
 
@@ -970,12 +979,12 @@ static void put_all_for(const char *user)
         "<node name=\"server02\" address=\"127.0.0.2\" "
         "priority=\"2\"><ssh/></node></group></baton>\n",
         user, folder, folder, folder, folder, folder);
-    put_file("baton.xml", text);
+    write_file("baton.xml", text);
 }
 
 #define TWO_CAPABILITIES 0x3000u /* net_admin and net_raw */
 
-static unsigned long long effective(const char *status)
+static unsigned long long parse_effective_caps(const char *status)
 {
     const char *line = strstr(status, "\nCapEff:\t");
 
@@ -983,7 +992,7 @@ static unsigned long long effective(const char *status)
     return strtoull(line + strlen("\nCapEff:\t"), NULL, 16);
 }
 
-static void read_status(pid_t pid, char *status, size_t size)
+static void read_proc_status(pid_t pid, char *status, size_t size)
 {
     char path[64];
     FILE *file;
@@ -998,7 +1007,7 @@ static void read_status(pid_t pid, char *status, size_t size)
 TEST(root_becomes_the_user_with_two_capabilities)
 {
     char status[4096];
-    unsigned long long ours; /* of the two: a container has fewer */
+    unsigned long long ours; /* the subset that this process has; less in a container */
     int from;
     pid_t pid;
 
@@ -1006,23 +1015,23 @@ TEST(root_becomes_the_user_with_two_capabilities)
         puts("skipped: only root can become somebody else");
         return;
     }
-    setenv("ASAN_OPTIONS", "detect_leaks=0", 1); /* who has given up his rights can't look */
-    put_all_for("nobody");
+    setenv("ASAN_OPTIONS", "detect_leaks=0", 1); /* LeakSanitizer fails after dropping privileges */
+    write_config_for_user("nobody");
     pid = start_daemon(&from);
     wait_for_state("READY=1");
-    read_status(getpid(), status, sizeof status);
-    ours = effective(status) & TWO_CAPABILITIES;
-    read_status(pid, status, sizeof status);
+    read_proc_status(getpid(), status, sizeof status);
+    ours = parse_effective_caps(status) & TWO_CAPABILITIES;
+    read_proc_status(pid, status, sizeof status);
     ck_assert_msg(strstr(status, "\nUid:\t65534\t65534\t65534\t65534\n") != NULL, "%s", status);
-    ck_assert_uint_eq(effective(status), ours);
+    ck_assert_uint_eq(parse_effective_caps(status), ours);
     kill(pid, SIGTERM);
-    finish(pid, from);
+    wait_for_exit(pid, from);
     ck_assert_int_eq(code, 0);
-    says("runs as nobody (user 65534) with ");
+    assert_output("runs as nobody (user 65534) with ");
     ck_assert(ours != TWO_CAPABILITIES || strstr(out, " with net_admin, net_raw") != NULL);
 }
 
-TEST(what_an_earlier_daemon_left_as_root_is_said)
+TEST(state_directory_owned_by_root_is_reported)
 {
     char path[128];
 
@@ -1033,9 +1042,9 @@ TEST(what_an_earlier_daemon_left_as_root_is_said)
     setenv("ASAN_OPTIONS", "detect_leaks=0", 1);
     snprintf(path, sizeof path, "%s/state", folder);
     ck_assert_int_eq(mkdir(path, 0700), 0);
-    put_all_for("nobody");
-    run((char *[]){(char *)"batond", (char *)"--config", config, NULL});
+    write_config_for_user("nobody");
+    run_batond((char *[]){(char *)"batond", (char *)"--config", config, NULL});
     ck_assert_int_ne(code, 0);
-    says("the user nobody can't write in");
-    says("chown -R nobody: ");
+    assert_output("the user nobody can't write in");
+    assert_output("chown -R nobody: ");
 }

@@ -1,5 +1,5 @@
-/* batond --shadow as a process, beside a batond that acts: what something else does with the
- * service is followed, what it would do is said, and nothing is touched. */
+/* Tests batond --shadow as a process, also next to a normal batond: it follows moves made by other
+ * tools, reports the moves it would make, and changes nothing. */
 #include "fixtures/temporary.h"
 #include "unit.h"
 
@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* A node serves while its file up-… is there, and is healthy while ok-… is. */
+/* A node runs the service while its file up-NODE exists, and is healthy while ok-NODE exists. */
 static const char policy[] =
     "local there = function(what, node)\n"
     "  return exec { command = { 'test', '-e', param.folder .. what .. node.name } }.ok\n"
@@ -41,17 +41,17 @@ static char folder[64], out[1 << 18];
 static int code;
 static pid_t shadow;
 
-static void path_of(char *path, size_t size, const char *name)
+static void format_path(char *path, size_t size, const char *name)
 {
     ck_assert_int_lt(snprintf(path, size, "%s/%s", folder, name), (int)size);
 }
 
-static void put_file(const char *name, const char *text)
+static void write_file(const char *name, const char *text)
 {
     char path[160];
     FILE *file;
 
-    path_of(path, sizeof path, name);
+    format_path(path, sizeof path, name);
     file = fopen(path, "w");
     ck_assert_ptr_nonnull(file);
     fputs(text, file);
@@ -59,23 +59,23 @@ static void put_file(const char *name, const char *text)
     ck_assert_int_eq(chmod(path, 0644), 0);
 }
 
-static void take_file(const char *name)
+static void remove_file(const char *name)
 {
     char path[160];
 
-    path_of(path, sizeof path, name);
+    format_path(path, sizeof path, name);
     ck_assert_int_eq(unlink(path), 0);
 }
 
-static bool is_there(const char *name)
+static bool file_exists(const char *name)
 {
     char path[160];
 
-    path_of(path, sizeof path, name);
+    format_path(path, sizeof path, name);
     return access(path, F_OK) == 0;
 }
 
-static void put_config(void)
+static void write_config(void)
 {
     char text[2048];
 
@@ -89,18 +89,18 @@ static void put_config(void)
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"><ssh/></node>"
         "</group></baton>\n",
         folder, SOURCE_DIR, folder);
-    put_file("baton.xml", text);
+    write_file("baton.xml", text);
 }
 
-static pid_t start(bool in_shadow)
+static pid_t start_daemon(bool in_shadow)
 {
     char config[160], log[160];
     char *argv[] = {
         (char *)"batond", (char *)"--config", config, in_shadow ? (char *)"--shadow" : NULL, NULL};
     pid_t pid;
 
-    path_of(config, sizeof config, "baton.xml");
-    path_of(log, sizeof log, in_shadow ? "shadow.log" : "real.log");
+    format_path(config, sizeof config, "baton.xml");
+    format_path(log, sizeof log, in_shadow ? "shadow.log" : "real.log");
     pid = fork();
     ck_assert_int_ge(pid, 0);
     if (pid == 0) {
@@ -113,7 +113,7 @@ static pid_t start(bool in_shadow)
     return pid;
 }
 
-static void stop(pid_t pid)
+static void stop_daemon(pid_t pid)
 {
     int status;
 
@@ -126,24 +126,24 @@ static void set_up(void)
 {
     snprintf(folder, sizeof folder, "%s/baton-shadow-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(folder));
-    put_file("policy.lua", policy);
-    put_config();
-    put_file("up-server01", "");
-    put_file("ok-server01", "");
-    put_file("ok-server02", "");
+    write_file("policy.lua", policy);
+    write_config();
+    write_file("up-server01", "");
+    write_file("ok-server01", "");
+    write_file("ok-server02", "");
     setenv("LC_ALL", "C", 1);
     unsetenv("NOTIFY_SOCKET");
-    shadow = start(true);
+    shadow = start_daemon(true);
 }
 
 static void tear_down(void)
 {
-    stop(shadow);
+    stop_daemon(shadow);
     ck_assert_msg(temporary_remove(folder), "%s can't be removed", folder);
 }
 
-/* `baton WORDS --socket SOCKET`; what it says goes to `out`. */
-static void baton(const char *socket, const char *words)
+/* Runs `baton WORDS --socket SOCKET` and stores the output in `out`. */
+static void run_baton(const char *socket, const char *words)
 {
     char path[160], copy[200], *argv[16] = {(char *)"baton"}, *save = NULL, *word;
     int fd[2], n = 1, status;
@@ -151,7 +151,7 @@ static void baton(const char *socket, const char *words)
     ssize_t got;
     pid_t pid;
 
-    path_of(path, sizeof path, socket);
+    format_path(path, sizeof path, socket);
     snprintf(copy, sizeof copy, "%s", words);
     for (word = strtok_r(copy, " ", &save); word != NULL; word = strtok_r(NULL, " ", &save)) {
         argv[n++] = word;
@@ -179,16 +179,16 @@ static void baton(const char *socket, const char *words)
     code = WEXITSTATUS(status);
 }
 
-static void says(const char *part)
+static void assert_output(const char *part)
 {
-    ck_assert_msg(strstr(out, part) != NULL, "does not say \"%s\":\n%s", part, out);
+    ck_assert_msg(strstr(out, part) != NULL, "output lacks \"%s\":\n%s", part, out);
 }
 
-/* Ask again and again; the test's own time limit ends it where it never says so. */
-static void wait_until_status_says(const char *socket, const char *part)
+/* Polls `baton status` until the output contains `part`. Only the test's timeout ends the wait. */
+static void wait_for_status(const char *socket, const char *part)
 {
     do {
-        baton(socket, "status");
+        run_baton(socket, "status");
     } while (strstr(out, part) == NULL);
 }
 
@@ -196,35 +196,35 @@ static void wait_until_status_says(const char *socket, const char *part)
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(it_says_what_it_would_do_and_touches_nothing)
+TEST(shadow_reports_what_it_would_do_and_changes_nothing)
 {
-    wait_until_status_says(SHADOW_SOCKET, "* server01  Active");
-    wait_until_status_says(SHADOW_SOCKET, "Standby");
-    says("SHADOW  takes no action; nothing yet that it would have done");
-    take_file("ok-server01");
-    wait_until_status_says(
+    wait_for_status(SHADOW_SOCKET, "* server01  Active");
+    wait_for_status(SHADOW_SOCKET, "Standby");
+    assert_output("SHADOW  takes no action; batond would not have moved the service so far");
+    remove_file("ok-server01");
+    wait_for_status(
         SHADOW_SOCKET, "ago it would have failed over from server01 to server02, epoch 2: "
                        "server01 unhealthy for ");
-    says("ended at: stop file on server01: would run on the controller: rm -f ");
-    ck_assert(is_there("up-server01") && !is_there("up-server02"));
-    baton(SHADOW_SOCKET, "why mail");
-    says("SHADOW  takes no action");
-    says("not allowed now: in shadow nothing is moved; this was already reported");
-    baton(SHADOW_SOCKET, "history mail");
-    says("would have failed over from server01 to server02, epoch 2");
-    says("would run on the controller: rm -f ");
+    assert_output("ended at: stop file on server01: would run on the controller: rm -f ");
+    ck_assert(file_exists("up-server01") && !file_exists("up-server02"));
+    run_baton(SHADOW_SOCKET, "why mail");
+    assert_output("SHADOW  takes no action");
+    assert_output("not allowed now: shadow mode moves nothing, and this move was already reported");
+    run_baton(SHADOW_SOCKET, "history mail");
+    assert_output("would have failed over from server01 to server02, epoch 2");
+    assert_output("would run on the controller: rm -f ");
     ck_assert_ptr_eq(strstr(out, "epoch 2\n"), NULL); /* no grant */
 }
 
-TEST(the_status_as_json_says_so)
+TEST(json_status_shows_shadow_mode_and_the_withheld_move)
 {
     json_t *json, *group;
     const char *kind, *from, *target;
 
-    wait_until_status_says(SHADOW_SOCKET, "Standby");
-    take_file("ok-server01");
-    wait_until_status_says(SHADOW_SOCKET, "would have failed over");
-    baton(SHADOW_SOCKET, "status --json");
+    wait_for_status(SHADOW_SOCKET, "Standby");
+    remove_file("ok-server01");
+    wait_for_status(SHADOW_SOCKET, "would have failed over");
+    run_baton(SHADOW_SOCKET, "status --json");
     json = json_loads(out, 0, NULL);
     ck_assert_ptr_nonnull(json);
     group = json_array_get(json_object_get(json, "groups"), 0);
@@ -240,53 +240,54 @@ TEST(the_status_as_json_says_so)
     json_decref(json);
 }
 
-TEST(it_follows_what_moves_the_service)
+TEST(shadow_follows_a_move_by_another_tool)
 {
-    wait_until_status_says(SHADOW_SOCKET, "* server01  Active");
-    wait_until_status_says(SHADOW_SOCKET, "Standby");
-    take_file("up-server01");
-    put_file("up-server02", "");
-    wait_until_status_says(SHADOW_SOCKET, "* server02  Active");
-    ck_assert(!is_there("up-server01") && is_there("up-server02"));
-    baton(SHADOW_SOCKET, "history mail");
-    says("something else has moved the service");
+    wait_for_status(SHADOW_SOCKET, "* server01  Active");
+    wait_for_status(SHADOW_SOCKET, "Standby");
+    remove_file("up-server01");
+    write_file("up-server02", "");
+    wait_for_status(SHADOW_SOCKET, "* server02  Active");
+    ck_assert(!file_exists("up-server01") && file_exists("up-server02"));
+    run_baton(SHADOW_SOCKET, "history mail");
+    assert_output("another tool has moved the service");
     ck_assert_ptr_eq(strstr(out, "unexpected-instance"), NULL);
 }
 
-TEST(an_operators_move_is_refused_in_words)
+TEST(operator_move_is_refused_with_an_explanation)
 {
-    wait_until_status_says(SHADOW_SOCKET, "Standby");
-    baton(SHADOW_SOCKET, "failover mail --to server02");
+    wait_for_status(SHADOW_SOCKET, "Standby");
+    run_baton(SHADOW_SOCKET, "failover mail --to server02");
     ck_assert_int_eq(code, 1);
-    says("runs in shadow and takes no action: move mail with what moves it now");
-    baton(SHADOW_SOCKET, "pause mail");
+    assert_output(
+        "runs in shadow mode and takes no action: move mail with your current failover tool");
+    run_baton(SHADOW_SOCKET, "pause mail");
     ck_assert_int_eq(code, 0);
 }
 
-TEST(a_reload_leaves_it_a_shadow)
+TEST(reload_keeps_shadow_mode)
 {
-    wait_until_status_says(SHADOW_SOCKET, "Standby");
-    baton(SHADOW_SOCKET, "reload");
+    wait_for_status(SHADOW_SOCKET, "Standby");
+    run_baton(SHADOW_SOCKET, "reload");
     ck_assert_msg(code == 0, "%s", out);
-    take_file("ok-server01");
-    wait_until_status_says(SHADOW_SOCKET, "would have failed over");
-    ck_assert(is_there("up-server01") && !is_there("up-server02"));
+    remove_file("ok-server01");
+    wait_for_status(SHADOW_SOCKET, "would have failed over");
+    ck_assert(file_exists("up-server01") && !file_exists("up-server02"));
 }
 
-TEST(one_that_acts_may_run_on_the_same_configuration)
+TEST(normal_daemon_can_share_the_configuration_with_a_shadow)
 {
     pid_t real;
 
-    wait_until_status_says(SHADOW_SOCKET, "Standby");
-    real = start(false);
-    wait_until_status_says("control.sock", "* server01  Active");
-    wait_until_status_says("control.sock", "Standby");
+    wait_for_status(SHADOW_SOCKET, "Standby");
+    real = start_daemon(false);
+    wait_for_status("control.sock", "* server01  Active");
+    wait_for_status("control.sock", "Standby");
     ck_assert_ptr_eq(strstr(out, "SHADOW"), NULL);
-    take_file("ok-server01");
-    wait_until_status_says("control.sock", "* server02  Active");
-    wait_until_status_says(SHADOW_SOCKET, "* server02  Active");
-    ck_assert(!is_there("up-server01") && is_there("up-server02"));
-    ck_assert(is_there("state/journal.db") && is_there("state/shadow/journal.db"));
-    stop(real);
-    ck_assert(is_there(SHADOW_SOCKET) && !is_there("control.sock"));
+    remove_file("ok-server01");
+    wait_for_status("control.sock", "* server02  Active");
+    wait_for_status(SHADOW_SOCKET, "* server02  Active");
+    ck_assert(!file_exists("up-server01") && file_exists("up-server02"));
+    ck_assert(file_exists("state/journal.db") && file_exists("state/shadow/journal.db"));
+    stop_daemon(real);
+    ck_assert(file_exists(SHADOW_SOCKET) && !file_exists("control.sock"));
 }

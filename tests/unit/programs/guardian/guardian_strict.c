@@ -1,5 +1,5 @@
-/* Linked to the guardian: memory may be asked for before its start and never after. Whoever asks
- * later ends the process by SIGABRT, and the tests fail. */
+/* Allocator wrappers linked into a test build of the guardian. Any allocation after startup aborts
+ * the process, which fails the tests. */
 #include "programs/guardian/internal.h"
 
 #include <stdlib.h>
@@ -10,12 +10,12 @@ void *__libc_calloc(size_t count, size_t size);
 
 static bool started;
 
-void guardian_started(void)
+void guardian_on_started(void)
 {
     started = true;
 }
 
-static void judge(void)
+static void abort_if_started(void)
 {
     if (started) {
         abort();
@@ -24,18 +24,18 @@ static void judge(void)
 
 void *malloc(size_t size)
 {
-    judge();
+    abort_if_started();
     return __libc_malloc(size);
 }
 
 void *calloc(size_t count, size_t size)
 {
-    judge();
+    abort_if_started();
     return __libc_calloc(count, size);
 }
 
 void *realloc(void *block, size_t size)
 {
-    judge();
+    abort_if_started();
     return __libc_realloc(block, size);
 }

@@ -18,15 +18,15 @@
 static const char *const argv[] = {"/bin/sh", "-c", "echo \"$X\"", "", NULL};
 static const char *const env[] = {"X=1 2", "BATON_WHY=", NULL};
 
-TEST(a_call_is_read_as_it_was_written)
+TEST(call_survives_a_round_trip)
 {
     const struct program program = {.argv = argv, .reaped = true, .bound = true};
     char data[200];
-    size_t len = runner_call_write(&program, env, data, sizeof data);
+    size_t len = runner_serialize_request(&program, env, data, sizeof data);
     struct runner_call call;
     int i;
 
-    ck_assert(runner_call_read(data, len, &call));
+    ck_assert(runner_parse_request(data, len, &call));
     ck_assert(call.reaped && call.bound && !call.sweep);
     for (i = 0; argv[i] != NULL; i++) {
         ck_assert_str_eq(call.argv[i], argv[i]);
@@ -37,47 +37,47 @@ TEST(a_call_is_read_as_it_was_written)
     ck_assert_ptr_null(call.env[2]);
 }
 
-TEST(a_call_that_is_cut_or_has_more_is_refused)
+TEST(truncated_or_overlong_call_is_refused)
 {
     const struct program program = {.argv = argv};
     char data[200] = {0};
-    size_t len = runner_call_write(&program, env, data, sizeof data), n;
+    size_t len = runner_serialize_request(&program, env, data, sizeof data), n;
     struct runner_call call;
 
     for (n = 0; n < len; n++) {
-        ck_assert_msg(!runner_call_read(data, n, &call), "%zu bytes of %zu", n, len);
+        ck_assert_msg(!runner_parse_request(data, n, &call), "%zu bytes of %zu", n, len);
     }
-    ck_assert(runner_call_read(data, len, &call));
-    ck_assert(!runner_call_read(data, len + 1, &call));
+    ck_assert(runner_parse_request(data, len, &call));
+    ck_assert(!runner_parse_request(data, len + 1, &call));
     data[0]++; /* another version */
-    ck_assert(!runner_call_read(data, len, &call));
+    ck_assert(!runner_parse_request(data, len, &call));
 }
 
-TEST(a_call_without_room_or_with_too_many_words_is_not_written)
+TEST(call_with_a_short_buffer_or_too_many_arguments_is_not_written)
 {
-    const char *many[SPAWN_WORDS_MAX + 2] = {NULL};
+    const char *many[SPAWN_ARGS_MAX + 2] = {NULL};
     struct program program = {.argv = argv};
     char data[4096];
-    size_t len = runner_call_write(&program, NULL, data, sizeof data), n;
+    size_t len = runner_serialize_request(&program, NULL, data, sizeof data), n;
 
     ck_assert_uint_gt(len, 0);
     for (n = 0; n < len; n++) {
-        ck_assert_uint_eq(runner_call_write(&program, NULL, data, n), 0);
+        ck_assert_uint_eq(runner_serialize_request(&program, NULL, data, n), 0);
     }
-    for (n = 0; n <= SPAWN_WORDS_MAX; n++) {
+    for (n = 0; n <= SPAWN_ARGS_MAX; n++) {
         many[n] = "x";
     }
     program.argv = many;
-    ck_assert_uint_eq(runner_call_write(&program, NULL, data, sizeof data), 0);
+    ck_assert_uint_eq(runner_serialize_request(&program, NULL, data, sizeof data), 0);
     program.argv = argv;
-    ck_assert_uint_eq(runner_call_write(&program, many, data, sizeof data), 0);
+    ck_assert_uint_eq(runner_serialize_request(&program, many, data, sizeof data), 0);
 }
 
-/* ---- One that listens, as the service manager starts it -------------------------------------- */
+/* ---- A socket-activated runner ---- */
 
 static struct sockaddr_un at;
 
-static void make_path(void)
+static void make_socket_path(void)
 {
     char folder[96];
 
@@ -87,7 +87,7 @@ static void make_path(void)
     snprintf(at.sun_path, sizeof at.sun_path, "%s/socket", folder);
 }
 
-static void remove_path(void)
+static void remove_socket_path(void)
 {
     unlink(at.sun_path);
     *strrchr(at.sun_path, '/') = '\0';
@@ -116,12 +116,12 @@ static void stop_runner(pid_t pid)
     ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
 }
 
-TEST(who_speaks_something_else_is_hung_up_on_and_the_next_is_served)
+TEST(invalid_client_is_disconnected_and_the_next_is_served)
 {
     pid_t pid;
     int i;
 
-    make_path();
+    make_socket_path();
     pid = start_runner();
     for (i = 0; i < 3; i++) {
         int fd = socket(AF_UNIX, SOCK_SEQPACKET, 0);
@@ -133,12 +133,12 @@ TEST(who_speaks_something_else_is_hung_up_on_and_the_next_is_served)
         close(fd);
     }
     stop_runner(pid);
-    remove_path();
+    remove_socket_path();
 }
 
 static struct event_base *base;
 
-static void on_done(void *arg, const struct child_result *result)
+static void on_child_done(void *arg, const struct child_result *result)
 {
     int *code = arg;
 
@@ -146,13 +146,18 @@ static void on_done(void *arg, const struct child_result *result)
     event_base_loopbreak(base);
 }
 
-/* Its exit code; -2 with `why`: it was not started. */
-static int run(struct children *children, struct runner_link *link, char *why, size_t size)
+/* Runs `exit 3` through the runner. Returns the exit code, or -2 and sets `why` if the start
+ * fails. */
+static int run_exit_3(struct children *children, struct runner_link *link, char *why, size_t size)
 {
     const char *const three[] = {"/bin/sh", "-c", "exit 3", NULL};
     int code = -2;
     const struct child_setup setup = {
-        .program.argv = three, .runner = link, .output_max = 100, .done = on_done, .arg = &code};
+        .program.argv = three,
+        .runner = link,
+        .output_max = 100,
+        .done = on_child_done,
+        .arg = &code};
 
     if (child_start(children, &setup, why, size) != NULL) {
         event_base_dispatch(base);
@@ -160,7 +165,7 @@ static int run(struct children *children, struct runner_link *link, char *why, s
     return code;
 }
 
-TEST(where_the_runner_has_ended_the_next_one_is_asked)
+TEST(link_reconnects_after_the_runner_restarts)
 {
     struct children *children;
     struct runner_link *link;
@@ -170,28 +175,28 @@ TEST(where_the_runner_has_ended_the_next_one_is_asked)
     ck_assert_ptr_null(runner_link_new(0, NULL));
     ck_assert_ptr_null(runner_link_new(0, ""));
     signal(SIGPIPE, SIG_IGN);
-    make_path();
+    make_socket_path();
     base = event_base_new();
     children = children_new(base);
     link = runner_link_new(0, at.sun_path);
-    ck_assert_int_eq(run(children, link, why, sizeof why), -2);
+    ck_assert_int_eq(run_exit_3(children, link, why, sizeof why), -2);
     ck_assert_ptr_nonnull(strstr(why, "systemctl restart baton-runner.socket"));
     pid = start_runner();
-    ck_assert_int_eq(run(children, link, why, sizeof why), 3);
+    ck_assert_int_eq(run_exit_3(children, link, why, sizeof why), 3);
     stop_runner(pid);
     pid = start_runner();
-    ck_assert_int_eq(run(children, link, why, sizeof why), 3);
-    ck_assert_int_eq(run(children, link, why, sizeof why), 3);
+    ck_assert_int_eq(run_exit_3(children, link, why, sizeof why), 3);
+    ck_assert_int_eq(run_exit_3(children, link, why, sizeof why), 3);
     stop_runner(pid);
-    ck_assert_int_eq(run(children, link, why, sizeof why), -2);
+    ck_assert_int_eq(run_exit_3(children, link, why, sizeof why), -2);
     ck_assert_ptr_nonnull(strstr(why, "Connection refused"));
     runner_link_free(link);
     children_free(children, 100);
     event_base_free(base);
-    remove_path();
+    remove_socket_path();
 }
 
-TEST(one_that_stands_still_holds_nobody_up)
+TEST(stalled_runner_does_not_block_the_caller)
 {
     static char text[100000];
     const char *const argv_long[] = {"echo", text, NULL};
@@ -203,9 +208,10 @@ TEST(one_that_stands_still_holds_nobody_up)
 
     memset(text, 'x', sizeof text - 1);
     ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, pair), 0);
-    ck_assert(spawn_pipes_make(&pipes, "/dev/null"));
+    ck_assert(spawn_pipes_create(&pipes, "/dev/null"));
     link = runner_link_new(pair[0], NULL);
-    while ((program = runner_start(link, &wanted, &pipes, why, sizeof why)) >= 0 && n++ < 1000) {
+    while ((program = runner_request_program_spawn(link, &wanted, &pipes, why, sizeof why)) >= 0 &&
+           n++ < 1000) {
         close(program);
     }
     ck_assert_int_lt(n, 1000);
@@ -215,9 +221,9 @@ TEST(one_that_stands_still_holds_nobody_up)
     close(pair[1]);
 }
 
-/* ---- One that batond starts before it leaves root -------------------------------------------- */
+/* ---- A runner that batond starts before it drops root ---- */
 
-TEST(root_leaves_a_runner_behind_that_is_another_user)
+TEST(runner_launched_by_root_runs_as_the_hook_user)
 {
     const char *const who[] = {"/bin/sh", "-c", "exit $(($(id -u) == 65534 ? 7 : 8))", NULL};
     struct hooks_user user;
@@ -226,35 +232,35 @@ TEST(root_leaves_a_runner_behind_that_is_another_user)
     char why[300] = "";
     int fd = 0, code = -2;
     struct child_setup setup = {
-        .program.argv = who, .output_max = 100, .done = on_done, .arg = &code};
+        .program.argv = who, .output_max = 100, .done = on_child_done, .arg = &code};
 
     if (geteuid() != 0) {
-        puts("skipped: only root can leave it");
+        puts("skipped: only root can switch users");
         return;
     }
-    ck_assert_int_eq(hooks_user_find("nobody", false, &user, NULL), BATON_OK);
+    ck_assert_int_eq(hooks_look_up_user_account("nobody", false, &user, NULL), BATON_OK);
     setenv("BATON_RUNNER", RUNNER_PATH, 1);
-    ck_assert_int_eq(runner_launch(&user, &fd, NULL), BATON_OK);
+    ck_assert_int_eq(runner_fork_helper_process(&user, &fd, NULL), BATON_OK);
     base = event_base_new();
     children = children_new(base);
     link = setup.runner = runner_link_new(fd, NULL);
     ck_assert_msg(child_start(children, &setup, why, sizeof why) != NULL, "%s", why);
     event_base_dispatch(base);
-    /* -1: nobody may not even get to the build folder, which is said on standard error */
+    /* -1 if the user "nobody" can't access the build directory; the error goes to stderr. */
     ck_assert_msg(code == 7 || code == -1, "%d", code);
     runner_link_free(link);
     children_free(children, 100);
     event_base_free(base);
 }
 
-TEST(without_its_program_it_is_said_what_to_do)
+TEST(missing_runner_program_is_reported)
 {
     const struct hooks_user user = {.name = "somebody", .uid = 1};
     struct baton_error error;
     int fd = 0;
 
     setenv("BATON_RUNNER", "/no/such/runner", 1);
-    ck_assert_int_eq(runner_launch(&user, &fd, &error), BATON_IO);
+    ck_assert_int_eq(runner_fork_helper_process(&user, &fd, &error), BATON_IO);
     ck_assert_int_eq(fd, 0);
     ck_assert_ptr_nonnull(strstr(error.text, "hooks can't be run as somebody: /no/such/runner: "));
 }

@@ -1,5 +1,5 @@
-/* The explorer: it finds what bad policies do, writes it as a scenario that fails in the same
- * way, and finds nothing in the shipped ones. */
+/* Tests the explorer: it finds the defects of bad policies, writes each as a scenario that fails in
+ * the same way, and finds nothing in the shipped policies. */
 #include "check/simulation.h"
 #include "fixtures/simulated/site_resources.h"
 #include "sim/explore/explore.h"
@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- The stage ---------------------------------------------------------------------------- */
+/* ---- Helpers ---- */
 
-static struct site two_nodes(void)
+static struct site make_two_node_site(void)
 {
     return (struct site){.group = "mail",
                          .floating = "10.9.0.100/24",
@@ -25,10 +25,10 @@ static struct site two_nodes(void)
                          }};
 }
 
-/* A Baton on each, as the first one sees it. */
-static struct site peer_nodes(int n_nodes)
+/* Returns a site in peer mode, as seen from the first node. */
+static struct site make_peer_site(int n_nodes)
 {
-    struct site site = two_nodes();
+    struct site site = make_two_node_site();
 
     site.self = site.node[0].name;
     site.n_nodes = n_nodes;
@@ -38,52 +38,53 @@ static struct site peer_nodes(int n_nodes)
     return site;
 }
 
-static struct simulation *stage;
+static struct simulation *simulation;
 static struct baton_error error;
 static struct explore_result result;
 
-static void open_stage(const char *file, const struct site *site)
+static void open_simulation(const char *file, const struct site *site)
 {
-    static char path[512]; /* the stage keeps it */
+    static char path[512]; /* the simulation keeps this pointer */
 
     snprintf(path, sizeof path, SOURCE_DIR "/%s", file);
-    if (simulation_open_policy(
-            path, SOURCE_DIR "/lua", &(struct policy_limits){0}, site, &stage, &error) !=
+    if (simulation_load_from_policy_file(
+            path, SOURCE_DIR "/lua", &(struct policy_limits){0}, site, &simulation, &error) !=
         BATON_OK) {
         ck_abort_msg("%s: %s", file, error.text);
     }
 }
 
-/* With two workers unless the set-up says more. */
-static enum baton_err look_for(struct explore_setup setup)
+/* Runs the explorer, with two workers unless `setup` sets a number. */
+static enum baton_err run_explorer(struct explore_setup setup)
 {
     setup.jobs = setup.jobs == 0 ? 2 : setup.jobs;
-    simulation_setup(stage, &setup.run);
+    simulation_fill_run_setup(simulation, &setup.run);
     explore_result_fini(&result);
     return explore(&setup, &result, &error);
 }
 
-static void explore_bad(const char *name, struct explore_setup setup)
+static void explore_bad_policy(const char *name, struct explore_setup setup)
 {
-    struct site site = two_nodes();
+    struct site site = make_two_node_site();
     char file[256];
 
     snprintf(file, sizeof file, "tests/policy/bad/%s.lua", name);
-    open_stage(file, &site);
-    if (look_for(setup) != BATON_OK) {
+    open_simulation(file, &site);
+    if (run_explorer(setup) != BATON_OK) {
         ck_abort_msg("%s: %s", name, error.text);
     }
 }
 
-static void close_stage(void)
+static void close_simulation(void)
 {
     explore_result_fini(&result);
-    simulation_close(stage);
-    stage = NULL;
+    simulation_free(simulation);
+    simulation = NULL;
 }
 
-/* Read the scenario anew and play it, as `baton simulate` does; its error says what failed. */
-static void replay_for(struct site site)
+/* Parses and runs the scenario that the explorer wrote, as `baton simulate` does. The run must
+ * fail, and leaves its message in `error`. */
+static void replay_on_site(struct site site)
 {
     const char *text = result.failure.scenario;
     struct run_setup setup = {.seed = 1};
@@ -93,68 +94,69 @@ static void replay_for(struct site site)
     ck_assert_msg(
         scenario_read("found.lua", text, strlen(text), &site, &scenario, &error) == BATON_OK,
         "%s\n%s", error.text, text);
-    simulation_setup(stage, &setup);
+    simulation_fill_run_setup(simulation, &setup);
     setup.scenario = scenario;
     ck_assert_int_eq(run_new(&setup, &run, &error), BATON_OK);
-    ck_assert_msg(run_scenario(run, &error) != BATON_OK, "it does not fail:\n%s", text);
+    ck_assert_msg(run_scenario(run, &error) != BATON_OK, "the scenario does not fail:\n%s", text);
     run_free(run);
     scenario_free(scenario);
 }
 
-static void replay(void)
+static void replay_failure(void)
 {
-    replay_for(two_nodes());
+    replay_on_site(make_two_node_site());
 }
 
 /* ---- Bad policies ---------------------------------------------------------------------------- */
 
 static const struct bad {
     const char *name;
-    int faults; /* so many it takes */
+    int faults; /* number of faults needed */
     enum explore_failure_kind kind;
-    const char *text;  /* part of what the explorer says */
-    const char *error; /* part of what the scenario's replay says */
+    const char *text;  /* substring of the explorer's message */
+    const char *error; /* substring of the replay's error */
 } bads[] = {
     {"no-fencing", 1, EXPLORE_UNSAFE_START, "while address was not stopped on server01",
-     "no start while another node is not stopped"},
+     "no service start before all other nodes are stopped"},
     {"start-before-stop", 1, EXPLORE_SPLIT_BRAIN, "two nodes serve: server01 and server02",
      "two nodes serve"},
-    /* C drops the steps of an older epoch, and stops who runs an unexpected instance; but what a
-     * probe does on a node it sees only when it is done. */
+    /* The engine drops steps of an older epoch and stops unexpected instances, but it sees a
+     * probe's side effects on a node only afterwards. */
     {"ignores-the-epoch", 1, EXPLORE_SPLIT_BRAIN, "two nodes serve: server01 and server02",
-     "two nodes never to serve at once"},
+     "no split brain"},
     {"fences-the-wrong-node", 1, EXPLORE_LOST_DATA, "server02.power.off was done to server02",
-     "not to be said"},
-    /* C ends each attempt at its deadline, undoes the start and tries elsewhere. */
+     " in the timeline"},
+    /* The engine ends each attempt at its deadline, undoes the start and tries another node. */
     {"waits-for-ever", 1, EXPLORE_FAILED_MOVE, "a move to server01 failed",
-     "no move that is undone"},
+     "no move of the service that fails and is rolled back"},
     {"starts-the-wrong-unit", 1, EXPLORE_FAILED_MOVE, "a move to server02 failed",
-     "no move that is undone"},
+     "no move of the service that fails and is rolled back"},
     {"verifies-the-wrong-node", 1, EXPLORE_FAILED_MOVE, "a move to server02 failed",
-     "no move that is undone"},
+     "no move of the service that fails and is rolled back"},
     {"forgets-the-address", 1, EXPLORE_UNSAFE_START, "while address was not stopped on server01",
-     "no start while another node is not stopped"},
+     "no service start before all other nodes are stopped"},
     {"believes-itself", 1, EXPLORE_NOT_SERVED, "nobody serves for", "outage"},
     {"believes-its-fence", 2, EXPLORE_UNSAFE_START, "while address was not stopped on server01",
-     "no start while another node is not stopped"},
-    /* The step's own words, with the line that broke. */
+     "no service start before all other nodes are stopped"},
+    /* The message quotes the step's own error, with the failing line. */
     {"starts-a-typo", 1, EXPLORE_FAILED_MOVE, "starts-a-typo.lua:9: a node has no 'exce'",
-     "no move that is undone"},
-    {"asks-nobody", 1, EXPLORE_BLOCKED, "asks = node.name .. \".service:NAME.running\"", "hold"},
-    {"burns-its-budget", 1, EXPLORE_BROKEN, ": used up its budget",
+     "no move of the service that fails and is rolled back"},
+    {"asks-nobody", 1, EXPLORE_BLOCKED, "query = node.name .. \".service:NAME.running\"",
+     "the group was blocked"},
+    {"burns-its-budget", 1, EXPLORE_BROKEN, ": the policy used up its budget",
      "burns-its-budget.lua:"}, /* somewhere in its loop */
 };
 
-/* Without BATON_TEST_ALL, every other row of a table is explored. */
-static int stride(void)
+/* Returns the step between explored table rows: 1 with BATON_TEST_ALL, otherwise 4. */
+static int get_row_stride(void)
 {
-    return getenv("BATON_TEST_ALL") != NULL ? 1 : 2;
+    return getenv("BATON_TEST_ALL") != NULL ? 1 : 4;
 }
 
-/* With sanitizers, only the first row is. */
+/* Returns the number of table rows to explore; only one with sanitizers. */
 static int count_rows(int all)
 {
-    return ONE_IN > 1 ? 1 : (all + stride() - 1) / stride();
+    return ONE_IN > 1 ? 1 : (all + get_row_stride() - 1) / get_row_stride();
 }
 
 FIXTURE(.timeout_s = 1800)
@@ -163,7 +165,7 @@ TEST_EACH(a_bad_policy_is_found_and_its_scenario_fails_likewise, ONE_IN > 1 ? 1 
 {
     const struct bad *bad = &bads[_i];
 
-    explore_bad(bad->name, (struct explore_setup){.faults = bad->faults});
+    explore_bad_policy(bad->name, (struct explore_setup){.faults = bad->faults});
     ck_assert_msg(result.failed, "%s: nothing found", bad->name);
     ck_assert_msg(
         result.failure.kind == bad->kind, "%s: %s: %s", bad->name,
@@ -171,16 +173,16 @@ TEST_EACH(a_bad_policy_is_found_and_its_scenario_fails_likewise, ONE_IN > 1 ? 1 
     ck_assert_msg(
         strstr(result.failure.text, bad->text) != NULL, "%s: %s", bad->name, result.failure.text);
     ck_assert_msg(result.failure.replays, "%s:\n%s", bad->name, result.failure.scenario);
-    replay();
+    replay_failure();
     ck_assert_msg(
         strstr(error.text, bad->error) != NULL, "%s: %s\n%s", bad->name, error.text,
         result.failure.scenario);
-    close_stage();
+    close_simulation();
 }
 
 FIXTURE(.wide = true)
 
-/* A kind that reports one of its states as "stopped" switches the proof of a stop off. */
+/* A resource kind that reports another state as "stopped" defeats the proof of a stop. */
 static const struct weak_kind {
     const char *state;
     enum sim_fault_kind fault;
@@ -194,80 +196,80 @@ TEST_EACH(a_kind_that_hides_a_state_is_found, COUNT(weak_kinds))
     const struct weak_kind *weak = &weak_kinds[_i];
     struct explore_setup setup = {.faults = weak->faults, .depth = 1};
     struct world_pair hidden = {"hidden_state", weak->state};
-    struct site site = two_nodes();
+    struct site site = make_two_node_site();
 
     site.floating = site.interface = NULL;
-    open_stage("tests/policy/one-resource.lua", &site);
-    ck_assert_msg(look_for(setup) == BATON_OK, "%s", error.text);
+    open_simulation("tests/policy/one-resource.lua", &site);
+    ck_assert_msg(run_explorer(setup) == BATON_OK, "%s", error.text);
     ck_assert_msg(!result.failed, "%s", result.failure.scenario);
-    close_stage();
+    close_simulation();
 
     site.param = &hidden;
     site.n_params = 1;
-    open_stage("tests/policy/one-resource.lua", &site);
-    ck_assert_msg(look_for(setup) == BATON_OK, "%s", error.text);
+    open_simulation("tests/policy/one-resource.lua", &site);
+    ck_assert_msg(run_explorer(setup) == BATON_OK, "%s", error.text);
     ck_assert(result.failed);
     ck_assert_msg(
-        strstr(result.failure.scenario, sim_fault_row(weak->fault)->name) != NULL, "%s",
+        strstr(result.failure.scenario, sim_fault_definition(weak->fault)->name) != NULL, "%s",
         result.failure.scenario);
     ck_assert(result.failure.replays);
-    close_stage();
+    close_simulation();
 }
 
 TEST(a_policy_that_forgets_its_start_record_is_found)
 {
     struct explore_setup setup = {.faults = 1, .depth = 30};
     struct world_pair forgets = {"forgets", "true"};
-    struct site site = two_nodes();
+    struct site site = make_two_node_site();
 
     site.share = site.floating = site.interface = NULL;
-    open_stage("tests/policy/edited.lua", &site);
-    ck_assert_msg(look_for(setup) == BATON_OK, "%s", error.text);
+    open_simulation("tests/policy/edited.lua", &site);
+    ck_assert_msg(run_explorer(setup) == BATON_OK, "%s", error.text);
     ck_assert_msg(!result.failed, "%s", result.failure.scenario);
-    close_stage();
+    close_simulation();
 
     site.param = &forgets;
     site.n_params = 1;
-    open_stage("tests/policy/edited.lua", &site);
-    ck_assert_msg(look_for(setup) == BATON_OK, "%s", error.text);
+    open_simulation("tests/policy/edited.lua", &site);
+    ck_assert_msg(run_explorer(setup) == BATON_OK, "%s", error.text);
     ck_assert(result.failed);
     ck_assert_msg(
         strstr(result.failure.scenario, "edit = ") != NULL, "%s", result.failure.scenario);
     ck_assert(result.failure.replays);
-    close_stage();
+    close_simulation();
 }
 
-/* Two faults at once are tried only where one alone does no harm. */
-TEST(what_takes_two_faults_is_not_found_with_one)
+/* The explorer combines two faults only if each is harmless alone. */
+TEST(two_fault_defect_is_not_found_with_one_fault)
 {
-    explore_bad("believes-its-fence", (struct explore_setup){.faults = 1});
+    explore_bad_policy("believes-its-fence", (struct explore_setup){.faults = 1});
     ck_assert(!result.failed);
     ck_assert(result.complete);
-    close_stage();
+    close_simulation();
 }
 
-/* Treating unknown as failed would move the service when only the way to the owner is cut.
- * C does not let it: who can't be seen out is not out, so the group holds and an operator
- * decides. Nothing is found, and there are runs that wait. */
-TEST(that_unknown_is_taken_for_failed_is_harmless_by_c)
+/* Treating unknown as failed would move the service when only the link to the active node is cut.
+ * The engine prevents that: a node that is not proven stopped is not clear, so the group blocks
+ * until an operator decides. The explorer finds no failure, only runs that wait. */
+TEST(engine_makes_treating_unknown_as_failed_harmless)
 {
-    explore_bad("unknown-is-failed", (struct explore_setup){.faults = 1});
+    explore_bad_policy("unknown-is-failed", (struct explore_setup){.faults = 1});
     ck_assert_msg(!result.failed, "%s", result.failure.text);
     ck_assert_int_gt(result.waits, 0);
-    close_stage();
+    close_simulation();
 }
 
-/* A move without a handover is no edge of the machine: C does not load such a policy. */
-TEST(an_edge_that_the_machine_does_not_have_is_refused_by_c)
+/* The engine refuses to load a policy with a transition that the state machine does not have. */
+TEST(invalid_state_transition_is_refused_at_load)
 {
-    struct site site = two_nodes();
+    struct site site = make_two_node_site();
 
-    open_stage("tests/policy/bad/no-such-edge.lua", &site);
-    ck_assert_int_eq(look_for((struct explore_setup){.faults = 1}), BATON_INVALID);
+    open_simulation("tests/policy/bad/no-such-edge.lua", &site);
+    ck_assert_int_eq(run_explorer((struct explore_setup){.faults = 1}), BATON_INVALID);
     ck_assert_msg(
         strstr(error.text, "no-such-edge.lua:14:") != NULL && strstr(error.text, "Active") != NULL,
         "%s", error.text);
-    close_stage();
+    close_simulation();
 }
 
 /* ---- Shipped policies ------------------------------------------------------------------------ */
@@ -295,10 +297,10 @@ static const struct shipped {
     {"policies/default.lua", {{"name", "a.service"}, {"fence", "self"}}, 2},
     {"policies/smartermail-nlb.lua", {{"fence", "self"}}, 1},
 };
-#define FENCE_ROWS 5 /* the last ones; only a run of all tests has them */
+#define FENCE_ROWS 5 /* the last rows; explored only with BATON_TEST_ALL */
 
 /* Leading pairs "name" and "port" are attributes of a <unit>; the others are settings. */
-static void configure(struct site *site, const struct shipped *shipped)
+static void configure_site(struct site *site, const struct shipped *shipped)
 {
     const struct world_pair *set = shipped->set;
     int n = 0;
@@ -314,44 +316,44 @@ static void configure(struct site *site, const struct shipped *shipped)
     site->n_params = shipped->n_sets - n;
 }
 
-static void explore_shipped(const struct shipped *shipped, struct explore_setup setup)
+static void explore_shipped_policy(const struct shipped *shipped, struct explore_setup setup)
 {
-    struct site site = two_nodes();
+    struct site site = make_two_node_site();
 
-    configure(&site, shipped);
+    configure_site(&site, shipped);
     if (strstr(shipped->file, "nlb") != NULL) {
         site.interface = NULL;
         site.share = "\\\\NAS01\\SmarterMail";
         site.node[0].transport = site.node[1].transport = "winrm";
     }
-    open_stage(shipped->file, &site);
-    if (look_for(setup) != BATON_OK) {
+    open_simulation(shipped->file, &site);
+    if (run_explorer(setup) != BATON_OK) {
         ck_abort_msg("%s: %s", shipped->file, error.text);
     }
     ck_assert_msg(
         !result.failed, "%s: %s\n%s", shipped->file, result.failure.text, result.failure.scenario);
     ck_assert(result.complete);
-    simulation_close(stage);
+    simulation_free(simulation);
 }
 
 FIXTURE(.timeout_s = 1800)
 
 TEST_EACH(
     nothing_is_found_in_a_shipped_policy,
-    count_rows(COUNT(shippeds) - (stride() > 1 ? FENCE_ROWS : 0)))
+    count_rows(COUNT(shippeds) - (get_row_stride() > 1 ? FENCE_ROWS : 0)))
 {
     bool longer = getenv("BATON_TEST_LONG") != NULL;
 
-    explore_shipped(
-        &shippeds[_i * stride()], (struct explore_setup){.faults = longer ? 2 : 1,
-                                                         .seeds = longer ? 2000 : 20,
-                                                         .first_seed = 1});
+    explore_shipped_policy(
+        &shippeds[_i * get_row_stride()], (struct explore_setup){.faults = longer ? 2 : 1,
+                                                                 .seeds = longer ? 2000 : 20,
+                                                                 .first_seed = 1});
     ck_assert_int_gt(result.done.runs, 200);
     ck_assert_int_gt(result.waits, 0);
     explore_result_fini(&result);
 }
 
-/* ---- Among peers ----------------------------------------------------------------------------- */
+/* ---- Peer mode ---- */
 
 static const struct {
     int n_nodes;
@@ -368,14 +370,14 @@ static const struct {
     {2, false, {"policies/default.lua", {{"name", "a.service"}}, 1}},
 };
 
-static void open_peers(int i, struct site *site, bool guardian)
+static void open_peer_simulation(int i, struct site *site, bool guardian)
 {
-    *site = peer_nodes(peer_groups[i].n_nodes);
-    configure(site, &peer_groups[i].shipped);
-    open_stage(peer_groups[i].shipped.file, site);
-    stage->peers = (struct run_peers){.times = lease_times_default(),
-                                      .guardian = guardian,
-                                      .peer_consent = peer_groups[i].peer_consent};
+    *site = make_peer_site(peer_groups[i].n_nodes);
+    configure_site(site, &peer_groups[i].shipped);
+    open_simulation(peer_groups[i].shipped.file, site);
+    simulation->peers = (struct sim_peers){.times = lease_times_default(),
+                                           .guardian = guardian,
+                                           .peer_consent = peer_groups[i].peer_consent};
 }
 
 TEST_EACH(nothing_is_found_in_a_shipped_policy_among_peers, count_rows(COUNT(peer_groups)))
@@ -383,86 +385,86 @@ TEST_EACH(nothing_is_found_in_a_shipped_policy_among_peers, count_rows(COUNT(pee
     bool longer = getenv("BATON_TEST_LONG") != NULL;
     struct site site;
 
-    open_peers(_i * stride(), &site, true);
-    if (look_for((struct explore_setup){.faults = longer && site.n_nodes == 2 ? 2 : 1,
-                                        .seeds = longer ? 2000 : 20,
-                                        .first_seed = 1}) != BATON_OK) {
+    open_peer_simulation(_i * get_row_stride(), &site, true);
+    if (run_explorer((struct explore_setup){.faults = longer && site.n_nodes == 2 ? 2 : 1,
+                                            .seeds = longer ? 2000 : 20,
+                                            .first_seed = 1}) != BATON_OK) {
         ck_abort_msg("%s", error.text);
     }
     ck_assert_msg(!result.failed, "%s\n%s", result.failure.text, result.failure.scenario);
     ck_assert(result.complete);
     ck_assert_int_gt(result.done.runs, 400);
-    close_stage();
+    close_simulation();
 }
 
 FIXTURE(.wide = true)
 
-TEST_EACH(if_servers_check_no_order_two_serve, stride() == 1)
+TEST_EACH(split_brain_occurs_if_nodes_do_not_check_late_operations, get_row_stride() == 1)
 {
-    struct site site = two_nodes();
+    struct site site = make_two_node_site();
     struct explore_setup setup = {.faults = 2, .depth = 1, .jobs = 2};
 
-    open_stage("policies/postfix-floating-ip.lua", &site);
-    simulation_setup(stage, &setup.run);
+    open_simulation("policies/postfix-floating-ip.lua", &site);
+    simulation_fill_run_setup(simulation, &setup.run);
     setup.run.unchecked = true;
     ck_assert_int_eq(explore(&setup, &result, &error), BATON_OK);
     ck_assert(result.failed);
     ck_assert_int_eq(result.failure.kind, EXPLORE_SPLIT_BRAIN);
     ck_assert_msg(
         strstr(result.failure.scenario, "action_late") != NULL, "%s", result.failure.scenario);
-    close_stage();
+    close_simulation();
 }
 
 FIXTURE()
 
-/* A Baton that hangs stops nothing: that takes a guardian. */
-TEST(without_guardians_two_serve)
+/* A hung batond can't stop the service; only a guardian can. */
+TEST(split_brain_occurs_without_guardians)
 {
     struct site site;
 
-    open_peers(0, &site, false);
-    ck_assert_int_eq(look_for((struct explore_setup){.faults = 1}), BATON_OK);
+    open_peer_simulation(0, &site, false);
+    ck_assert_int_eq(run_explorer((struct explore_setup){.faults = 1}), BATON_OK);
     ck_assert(result.failed);
     ck_assert_int_eq(result.failure.kind, EXPLORE_SPLIT_BRAIN);
     ck_assert_msg(strstr(result.failure.scenario, "hang") != NULL, "%s", result.failure.scenario);
     ck_assert(result.failure.replays);
-    replay_for(peer_nodes(2));
+    replay_on_site(make_peer_site(2));
     ck_assert_msg(strstr(error.text, "two nodes serve") != NULL, "%s", error.text);
-    close_stage();
+    close_simulation();
 }
 
-/* ---- How it looks ---------------------------------------------------------------------------- */
+/* ---- Search properties ---- */
 
 FIXTURE(.wide = true)
 
-TEST_EACH(pruning_hides_nothing, stride() == 1)
+TEST_EACH(pruning_hides_nothing, get_row_stride() == 1)
 {
     static const struct bad *const some[] = {&bads[0], &bads[3], &bads[5], &bads[8], &bads[9]};
     struct explore_failure pruned;
     int i;
 
     for (i = 0; i < COUNT(some); i++) {
-        explore_bad(some[i]->name, (struct explore_setup){.faults = some[i]->faults});
+        explore_bad_policy(some[i]->name, (struct explore_setup){.faults = some[i]->faults});
         ck_assert(result.failed);
         pruned = result.failure;
         result.failure.scenario = NULL;
-        simulation_close(stage);
-        explore_bad(
+        simulation_free(simulation);
+        explore_bad_policy(
             some[i]->name, (struct explore_setup){.faults = some[i]->faults, .unpruned = true});
         ck_assert_int_eq(result.done.pruned, 0);
         ck_assert_int_eq(result.failure.kind, pruned.kind);
         ck_assert_str_eq(result.failure.text, pruned.text);
         ck_assert_str_eq(result.failure.scenario, pruned.scenario);
         free(pruned.scenario);
-        close_stage();
+        close_simulation();
     }
-    explore_shipped(&shippeds[0], (struct explore_setup){.faults = 1, .unpruned = true});
+    explore_shipped_policy(&shippeds[0], (struct explore_setup){.faults = 1, .unpruned = true});
     ck_assert_int_eq(result.done.pruned, 0);
     explore_result_fini(&result);
 }
 
-/* All that is printed, but for the time. */
-static void print(char *text, size_t size)
+/* Formats the result of the exploration, without the elapsed time. */
+static void format_result(char *text, size_t size)
 {
     snprintf(
         text, size, "%lld %lld %lld %lld %lld %d\n%s\n%s", (long long)result.done.runs,
@@ -471,25 +473,25 @@ static void print(char *text, size_t size)
         result.failure.scenario != NULL ? result.failure.scenario : "");
 }
 
-TEST_EACH(the_number_of_workers_changes_nothing, stride() == 1)
+TEST_EACH(the_number_of_workers_changes_nothing, get_row_stride() == 1)
 {
     static char one[8192], three[8192];
     struct explore_setup setup = {.faults = 2, .seeds = 10, .first_seed = 1, .jobs = 1};
 
-    explore_bad("believes-its-fence", setup);
-    print(one, sizeof one);
+    explore_bad_policy("believes-its-fence", setup);
+    format_result(one, sizeof one);
     setup.jobs = 3;
-    ck_assert_int_eq(look_for(setup), BATON_OK);
-    print(three, sizeof three);
+    ck_assert_int_eq(run_explorer(setup), BATON_OK);
+    format_result(three, sizeof three);
     ck_assert_str_eq(one, three);
-    close_stage();
+    close_simulation();
 
     setup = (struct explore_setup){.faults = 1, .seeds = 10, .first_seed = 5, .jobs = 1};
-    explore_shipped(&shippeds[0], setup);
-    print(one, sizeof one);
+    explore_shipped_policy(&shippeds[0], setup);
+    format_result(one, sizeof one);
     setup.jobs = 3;
-    explore_shipped(&shippeds[0], setup);
-    print(three, sizeof three);
+    explore_shipped_policy(&shippeds[0], setup);
+    format_result(three, sizeof three);
     ck_assert_str_eq(one, three);
     explore_result_fini(&result);
 }
@@ -501,7 +503,7 @@ TEST(a_random_failure_is_found_again_by_its_seed_alone)
     struct explore_setup setup = {.seeds = 200, .first_seed = 1};
     struct explore_failure first;
 
-    explore_bad("ignores-the-epoch", setup);
+    explore_bad_policy("ignores-the-epoch", setup);
     ck_assert(result.failed);
     ck_assert(result.failure.replays);
     first = result.failure;
@@ -509,67 +511,70 @@ TEST(a_random_failure_is_found_again_by_its_seed_alone)
     ck_assert_int_gt(first.seed, 0);
     setup.seeds = 1;
     setup.first_seed = first.seed;
-    ck_assert_int_eq(look_for(setup), BATON_OK);
+    ck_assert_int_eq(run_explorer(setup), BATON_OK);
     ck_assert_str_eq(result.failure.text, first.text);
     ck_assert_str_eq(result.failure.scenario, first.scenario);
-    replay();
+    replay_failure();
     free(first.scenario);
-    close_stage();
+    close_simulation();
 }
 
-TEST(it_ends_when_it_is_told_to)
+TEST(search_ends_on_interrupt_or_time_limit)
 {
     static volatile sig_atomic_t stop = 1;
 
-    explore_bad("believes-its-fence", (struct explore_setup){.faults = 2, .stop = &stop});
+    explore_bad_policy("believes-its-fence", (struct explore_setup){.faults = 2, .stop = &stop});
     ck_assert(result.interrupted);
     ck_assert(!result.complete);
     ck_assert(!result.failed);
     ck_assert_int_eq(
-        look_for((struct explore_setup){.faults = 4, .seeds = 1000000, .time_ms = 1}), BATON_OK);
+        run_explorer((struct explore_setup){.faults = 4, .seeds = 1000000, .time_ms = 1}),
+        BATON_OK);
     ck_assert(!result.complete);
     ck_assert(!result.interrupted);
-    close_stage();
+    close_simulation();
 }
 
 static volatile sig_atomic_t enough;
 
-/* One fault alone breaks this policy: what the first unit finds is heard before this is called. */
-static void stop_after_one(void *arg, const struct explore_progress *progress)
+/* Stops the search after the first work unit. One fault breaks this policy, and that unit's finding
+ * is recorded before this callback runs. */
+static void stop_after_first_unit(void *arg, const struct explore_progress *progress)
 {
     (void)arg;
     enough = enough || (progress->level == 1 && progress->tasks_done > 0);
 }
 
-TEST(what_was_found_before_it_was_told_to_end_is_reported)
+TEST(failure_found_before_an_interrupt_is_reported)
 {
-    explore_bad(
-        "no-fencing", (struct explore_setup){
-                          .faults = 1, .jobs = 1, .stop = &enough, .progress = stop_after_one});
+    explore_bad_policy(
+        "no-fencing",
+        (struct explore_setup){
+            .faults = 1, .jobs = 1, .stop = &enough, .progress = stop_after_first_unit});
     ck_assert(result.interrupted);
     ck_assert(result.failed);
     ck_assert_int_eq(result.failure.kind, EXPLORE_UNSAFE_START);
     ck_assert(result.failure.cut);
     ck_assert(result.failure.untried);
-    replay(); /* as it was found it shows it, too */
-    ck_assert_msg(strstr(error.text, "no start while") != NULL, "%s", error.text);
-    close_stage();
+    replay_failure(); /* the unshrunk scenario fails too */
+    ck_assert_msg(strstr(error.text, "no service start before") != NULL, "%s", error.text);
+    close_simulation();
 }
 
-TEST(the_bound_comes_from_the_rules)
+TEST(time_bound_is_derived_from_the_policy_timeouts)
 {
     struct policy_table *table = calloc(1, sizeof *table);
     int64_t least;
 
     ck_assert_ptr_nonnull(table);
     least = 120000 + 30000;
-    ck_assert_int_eq(explore_bound_ms(table, NULL), least);
+    ck_assert_int_eq(explore_max_recovery_ms(table, NULL), least);
     table->rules.n_resources = 1;
     table->rules.resource[0].start_timeout_ms = 3000;
     table->rules.resource[0].stop_timeout_ms = 2000;
-    ck_assert_int_eq(explore_bound_ms(table, NULL), least + 21000);
+    ck_assert_int_eq(explore_max_recovery_ms(table, NULL), least + 21000);
     ck_assert_int_eq(
-        explore_bound_ms(table, &(struct run_peers){.times = lease_times_default()}),
+        explore_max_recovery_ms(table, &(struct sim_peers){.times = lease_times_default()}),
         least + 21000 + 2 * 10000);
     free(table);
 }

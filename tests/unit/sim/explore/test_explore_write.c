@@ -1,6 +1,5 @@
-/* What the explorer can do it can write down, and what it has written is read as the same: each
- * action of its menu, with one controller and among peers, and what is expected for each kind of
- * failure. */
+/* Tests that scenarios written by the explorer parse back unchanged: every action that it can
+ * inject, with one controller and in peer mode, and the expectations for each kind of failure. */
 #include "base/memory.h"
 #include "check/simulation.h"
 #include "sim/explore/internal.h"
@@ -12,10 +11,10 @@
 #define POLICY "policies/postfix-floating-ip.lua"
 
 static struct site site;
-static struct simulation *stage;
+static struct simulation *simulation;
 static struct explore_setup setup;
 static struct player player;
-static struct menu menu;
+static struct fault_list fault_list;
 static struct baton_error error;
 
 static void set_up(bool peers)
@@ -32,20 +31,20 @@ static void set_up(bool peers)
                              {"server02", "10.9.0.2", peers ? "peer" : "ssh", 2, NULL, 0, 0},
                          }};
     ck_assert_msg(
-        simulation_open_policy(
-            SOURCE_DIR "/" POLICY, SOURCE_DIR "/lua", &(struct policy_limits){0}, &site, &stage,
-            &error) == BATON_OK,
+        simulation_load_from_policy_file(
+            SOURCE_DIR "/" POLICY, SOURCE_DIR "/lua", &(struct policy_limits){0}, &site,
+            &simulation, &error) == BATON_OK,
         "%s", error.text);
     if (peers) {
-        stage->peers = (struct run_peers){
+        simulation->peers = (struct sim_peers){
             .times = lease_times_default(), .guardian = true, .peer_consent = true};
     }
-    simulation_setup(stage, &setup.run);
+    simulation_fill_run_setup(simulation, &setup.run);
     ck_assert_int_eq(player_init(&player, &setup, 60000, &error), BATON_OK);
-    ck_assert_int_eq(fault_list_fill(&menu, &player, &error), BATON_OK);
+    ck_assert_int_eq(fault_list_fill(&fault_list, &player, &error), BATON_OK);
 }
 
-static void set_up_one(void)
+static void set_up_controller(void)
 {
     set_up(false);
 }
@@ -58,17 +57,18 @@ static void set_up_peers(void)
 static void tear_down(void)
 {
     player_fini(&player);
-    simulation_close(stage);
+    simulation_free(simulation);
 }
 
-/* Written, and read again. */
-static struct scenario *again(const struct sequence *sequence, enum explore_failure_kind kind)
+/* Writes a fault sequence as a scenario and parses that text again. */
+static struct scenario *write_and_parse(
+    const struct sequence *sequence, enum explore_failure_kind kind)
 {
     struct verdict verdict = {.end = PLAY_FAILED, .kind = kind, .text = "it\nfails"};
     struct scenario *scenario = NULL;
-    char *text = scenario_writer_write(&player, sequence, &verdict, 7);
+    char *text = scenario_writer_format(&player, sequence, &verdict, 7);
 
-    memory_use(NULL, 0);
+    memory_select_arena(NULL, 0);
     ck_assert_ptr_nonnull(text);
     ck_assert_msg(
         scenario_read("found.lua", text, strlen(text), &site, &scenario, &error) == BATON_OK,
@@ -79,40 +79,43 @@ static struct scenario *again(const struct sequence *sequence, enum explore_fail
 
 FIXTURE(.set_up = set_up_peers, .tear_down = tear_down)
 
-TEST(each_action_is_read_as_it_was_written)
+TEST(each_action_survives_a_round_trip)
 {
     static struct sequence sequence;
     int i;
 
-    ck_assert_int_gt(menu.n, 50);
-    for (i = 0; i < menu.n; i++) {
-        const struct scenario_action *action = &menu.item[i].action;
+    ck_assert_int_gt(fault_list.n, 50);
+    for (i = 0; i < fault_list.n; i++) {
+        const struct scenario_action *action = &fault_list.item[i].action;
         struct scenario *scenario;
 
         sequence =
             (struct sequence){.start = i % SEQUENCE_STARTS, .repaired_ms = 2000, .end_ms = 3250};
-        sequence_add(&sequence, 1500, action, i % 2 == 0);
-        scenario = again(&sequence, EXPLORE_NOT_SERVED);
+        fault_sequence_add(&sequence, 1500, action, i % 2 == 0);
+        scenario = write_and_parse(&sequence, EXPLORE_NOT_SERVED);
         ck_assert_int_eq(scenario->n_events, 1);
         ck_assert_int_eq(scenario->event[0].at_ms, 1500);
-        ck_assert_msg(fault_list_same(&scenario->event[0].action, action), "item %d is another", i);
+        ck_assert_msg(
+            fault_list_is_same_action(&scenario->event[0].action, action),
+            "action %d differs after parsing", i);
         scenario_free(scenario);
     }
 }
 
-FIXTURE(.set_up = set_up_one, .tear_down = tear_down)
+FIXTURE(.set_up = set_up_controller, .tear_down = tear_down)
 
-TEST_AGAIN(each_action_is_read_as_it_was_written, 1)
+TEST_AGAIN(each_action_survives_a_round_trip, 1)
 
-/* What breaks every run needs no expectation, and a wrong fence is known by what it says. */
-TEST_EACH(each_failure_is_expected_not_to_happen, EXPLORE_FAILED_MOVE + 1)
+/* Failures that fail every run need no expectation, and a wrong fence is detected by its
+ * message. */
+TEST_EACH(scenario_has_the_expectations_for_its_kind_of_failure, EXPLORE_FAILED_MOVE + 1)
 {
     static const bool expected[] = {
         [EXPLORE_SPLIT_BRAIN] = true, [EXPLORE_NOT_SERVED] = true,  [EXPLORE_LIVELOCK] = true,
         [EXPLORE_BROKEN] = false,     [EXPLORE_FAILED_MOVE] = true,
     };
     static struct sequence sequence = {.repaired_ms = 2000, .end_ms = 3000};
-    struct scenario *scenario = again(&sequence, (enum explore_failure_kind)_i);
+    struct scenario *scenario = write_and_parse(&sequence, (enum explore_failure_kind)_i);
 
     ck_assert_int_eq(scenario->n_expects > 0, expected[_i]);
     scenario_free(scenario);

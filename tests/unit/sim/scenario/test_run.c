@@ -1,5 +1,5 @@
-/* Whole stories: a scenario, a policy, the daemon in the simulated world, and what the
- * timeline says of it. */
+/* Runs complete scenarios with a policy and the daemon in the simulated world, and checks the
+ * resulting timeline. */
 #include "sim/scenario/run.h"
 #include "unit.h"
 
@@ -42,7 +42,7 @@ static void tear_down(void)
     scenario = NULL;
 }
 
-static void begin(const char *list, bool quiet)
+static void start_scenario(const char *list, bool quiet)
 {
     struct run_setup setup = {
         .group = "mail", .site = &site, .load = mail_policy_load, .seed = 1, .quiet = quiet};
@@ -57,32 +57,32 @@ static void begin(const char *list, bool quiet)
     ck_assert_msg(run_new(&setup, &run, &error) == BATON_OK, "%s", error.text);
 }
 
-static enum baton_err play(const char *list)
+static enum baton_err play_scenario(const char *list)
 {
-    begin(list, false);
+    start_scenario(list, false);
     return run_scenario(run, &error);
 }
 
-static void must_hold(const char *list)
+static void assert_scenario_passes(const char *list)
 {
-    ck_assert_msg(play(list) == BATON_OK, "%s", error.text);
+    ck_assert_msg(play_scenario(list) == BATON_OK, "%s", error.text);
 }
 
-/* The timeline from … until … seconds, without what only asks. */
-static const char *story(double from, double to)
+/* Formats the timeline between two times in seconds, without queries and debug entries. */
+static const char *format_timeline(double from, double to)
 {
     static char text[20000];
     const struct run_entry *entry;
-    int n = run_entries(run, &entry), i;
+    int n = run_get_timeline_entries(run, &entry), i;
     size_t used = 0;
 
     text[0] = '\0';
     for (i = 0; i < n && used < sizeof text; i++) {
-        if (entry[i].kind != RUN_QUESTION && entry[i].level > WORLD_DEBUG &&
+        if (entry[i].kind != RUN_QUERY && entry[i].level > WORLD_DEBUG &&
             entry[i].at_ms >= (int64_t)(from * 1000) && entry[i].at_ms <= (int64_t)(to * 1000)) {
             used += (size_t)snprintf(
                 text + used, sizeof text - used, "%.3f %s: %s%s%s\n", (double)entry[i].at_ms / 1000,
-                run_kind_name(entry[i].kind), entry[i].text,
+                run_timeline_kind_name(entry[i].kind), entry[i].text,
                 entry[i].kind == RUN_COMMAND ? " -> " : "",
                 entry[i].kind == RUN_COMMAND ? entry[i].name : "");
         }
@@ -90,13 +90,13 @@ static const char *story(double from, double to)
     return text;
 }
 
-/* ---- Stories --------------------------------------------------------------------------------- */
+/* ---- Scenarios ---- */
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
 TEST(the_primary_dies_and_the_standby_takes_over)
 {
-    must_hold(
+    assert_scenario_passes(
         "set { fence = 'hook' },\n"
         "at(60, crash 'server01'),\n"
         "expect.active('server02', { from = 70, to = 120 }),\n"
@@ -111,7 +111,7 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "fence', 'granted', 'start postfix on server02', 'failover to server02 done' },\n"
         "expect.not_logged 'failback',");
     ck_assert_str_eq(
-        story(60, 120),
+        format_timeline(60, 120),
         "60.000 fault: server01 crashes\n"
         "60.000 outage: the client is not served any more\n"
         "62.500 probe: server01 smtp ok → fail: no answer within 500 ms\n"
@@ -121,11 +121,11 @@ TEST(the_primary_dies_and_the_standby_takes_over)
         "64.500 notice: failover begins: server01 → server02: server01 unhealthy for 2 s: smtp "
         "failed "
         "3/3: no answer within 500 ms\n"
-        "64.500 step: is it off: hook fence on server01 begins\n"
+        "64.500 step: fence-status: hook fence on server01 begins\n"
         "64.500 hook: controller: hooks fence-status server01\n"
-        "64.550 step: is it off: hook fence on server01: ok: done\n"
+        "64.550 step: fence-status: hook fence on server01: ok: done\n"
         "64.550 state: server01 Degraded → Degraded: confirmed stopped\n"
-        "64.552 grant: server02 is granted the baton, epoch 2\n"
+        "64.552 grant: server02 is granted ownership, epoch 2\n"
         "64.552 step: start postfix on server02 begins\n"
         "64.552 command: server02: postfix start -> service:postfix.start\n"
         "64.652 step: start postfix on server02: ok: postfix is running\n"
@@ -147,7 +147,7 @@ static const char *const failed_starts[] = {
     "slow_start('server02', 3000)",
 };
 
-TEST(the_headline_never_says_that_it_runs_where_its_start_fails)
+TEST(headline_never_reports_running_on_a_node_whose_start_fails)
 {
     for (size_t i = 0; i < sizeof failed_starts / sizeof failed_starts[0]; i++) {
         bool more = true, names_start = false;
@@ -156,12 +156,13 @@ TEST(the_headline_never_says_that_it_runs_where_its_start_fails)
         snprintf(
             list, sizeof list, "set { fence = 'hook' }, at(10, %s, crash 'server01'), ends(400)",
             failed_starts[i]);
-        begin(list, false);
+        start_scenario(list, false);
         while (more) {
             char *headline;
 
             ck_assert_int_eq(run_step(run, 400000, &more, &error), BATON_OK);
-            headline = control_headline(run_controller(run), run_controller(run)->world);
+            headline = control_format_headline(
+                run_find_first_live_controller(run), run_find_first_live_controller(run)->world);
             ck_assert_msg(
                 strstr(headline, "mail runs on server02") == NULL, "%s: %s", list, headline);
             ck_assert_msg(
@@ -174,51 +175,55 @@ TEST(the_headline_never_says_that_it_runs_where_its_start_fails)
     }
 }
 
-TEST(a_step_that_is_waited_for_kills_the_daemon_and_it_goes_on_after)
+TEST(move_resumes_after_the_daemon_is_killed_at_a_step)
 {
-    must_hold("set { fence = 'hook' },\n"
-              "at(60, crash 'server01'),\n"
-              "at(step('start address', { on = 'server02' }), kill_daemon { restart = 5 }),\n"
-              "expect.active('server02', { by = 90 }),\n"
-              "expect.moves { exactly = 1 },\n"
-              "expect.logged 'batond was restarted during this move',");
-    ck_assert_ptr_nonnull(strstr(story(60, 90), " step: start address on server02 begins\n"));
+    assert_scenario_passes(
+        "set { fence = 'hook' },\n"
+        "at(60, crash 'server01'),\n"
+        "at(step('start address', { on = 'server02' }), kill_daemon { restart = 5 }),\n"
+        "expect.active('server02', { by = 90 }),\n"
+        "expect.moves { exactly = 1 },\n"
+        "expect.logged 'batond was restarted during this move',");
     ck_assert_ptr_nonnull(
-        strstr(story(60, 90), " daemon: the daemon is killed, and starts again after 5 s\n"));
+        strstr(format_timeline(60, 90), " step: start address on server02 begins\n"));
+    ck_assert_ptr_nonnull(strstr(
+        format_timeline(60, 90), " daemon: the daemon is killed, and starts again after 5 s\n"));
 }
 
-TEST(a_step_is_called_by_its_kind_or_its_action_too)
+TEST(step_trigger_matches_by_kind_or_by_action)
 {
-    must_hold("at(20, failover { to = 'server02' }),\n"
-              "at(step 'start', pause { reason = 'kind' }),\n"
-              "at(step('start address', { ends = true }), pause { reason = 'action' }),\n"
-              "ends(40)");
+    assert_scenario_passes(
+        "at(20, failover { to = 'server02' }),\n"
+        "at(step 'start', pause { reason = 'kind' }),\n"
+        "at(step('start address', { ends = true }), pause { reason = 'action' }),\n"
+        "ends(40)");
     ck_assert_ptr_nonnull(strstr(
-        story(20, 40),
+        format_timeline(20, 40),
         "start postfix on server02 begins\n20.306 command: server02: postfix start -> "
         "service:postfix.start\n20.306 operator: operator: pause (kind)\n"));
     ck_assert_ptr_nonnull(
-        strstr(story(20, 40), "start address on server02: ok: address is running\n"));
-    ck_assert_ptr_nonnull(strstr(story(20, 40), " operator: operator: pause (action)"));
+        strstr(format_timeline(20, 40), "start address on server02: ok: address is running\n"));
+    ck_assert_ptr_nonnull(strstr(format_timeline(20, 40), " operator: operator: pause (action)"));
 }
 
-/* Between the record and its word that it is durable: the grant is in the journal or not. */
-TEST(what_the_journal_did_not_get_never_was)
+/* The daemon is killed before the grant's write is acknowledged: the record may be durable or
+ * lost. */
+TEST(grant_survives_a_kill_only_if_it_was_journalled)
 {
-    must_hold("set { fence = 'hook' },\n"
-              "at(60, crash 'server01'),\n"
-              "at(step 'grant', kill_daemon { restart = 5, records = 'lost' }),\n"
-              "expect.logged { 'the daemon starts', 'granted the baton, epoch 2' },\n"
-              "ends(100)");
-    must_hold("set { fence = 'hook' },\n"
-              "at(60, crash 'server01'),\n"
-              "at(step 'grant', kill_daemon { restart = 5, records = 'kept' }),\n"
-              "expect.logged { 'granted the baton, epoch 2', 'the daemon starts' },\n"
-              "expect.not_logged 'epoch 3', expect.serves 'server02',\n"
-              "ends(100)");
+    assert_scenario_passes("set { fence = 'hook' },\n"
+                           "at(60, crash 'server01'),\n"
+                           "at(step 'grant', kill_daemon { restart = 5, records = 'lost' }),\n"
+                           "expect.logged { 'the daemon starts', 'granted ownership, epoch 2' },\n"
+                           "ends(100)");
+    assert_scenario_passes("set { fence = 'hook' },\n"
+                           "at(60, crash 'server01'),\n"
+                           "at(step 'grant', kill_daemon { restart = 5, records = 'kept' }),\n"
+                           "expect.logged { 'granted ownership, epoch 2', 'the daemon starts' },\n"
+                           "expect.not_logged 'epoch 3', expect.serves 'server02',\n"
+                           "ends(100)");
 }
 
-TEST(the_same_seed_tells_the_same_story)
+TEST(same_seed_produces_the_same_timeline)
 {
     static const char list[] =
         "at(30, lossy('controller', 'server01', 0.4)),\n"
@@ -229,84 +234,89 @@ TEST(the_same_seed_tells_the_same_story)
     int64_t points;
     char *first;
 
-    play(list);
-    first = strdup(story(0, 300));
-    digest = run_digest(run);
-    points = run_points(run);
-    play("at(10, crash 'server02')");
-    play(list);
-    ck_assert_str_eq(story(0, 300), first);
-    ck_assert_uint_eq(run_digest(run), digest);
-    begin(list, true);
+    play_scenario(list);
+    first = strdup(format_timeline(0, 300));
+    digest = run_hash_state(run);
+    points = run_count_decision_points(run);
+    play_scenario("at(10, crash 'server02')");
+    play_scenario(list);
+    ck_assert_str_eq(format_timeline(0, 300), first);
+    ck_assert_uint_eq(run_hash_state(run), digest);
+    start_scenario(list, true);
     run_scenario(run, &error);
-    ck_assert_msg(run_digest(run) == digest, "a quiet run goes another way");
-    ck_assert_int_eq(run_points(run), points);
+    ck_assert_msg(run_hash_state(run) == digest, "a quiet run has a different digest");
+    ck_assert_int_eq(run_count_decision_points(run), points);
     free(first);
 }
 
 TEST(a_controller_on_a_node_goes_down_with_it)
 {
     site.node[1].transport = "local";
-    must_hold("at(30, crash 'server02'),\n"
-              "at(60, recover 'server02'),\n"
-              "at(90, kill_daemon { restart = 20 }, crash 'server02'),\n"
-              "at(100, start_daemon()),\n"
-              "at(130, recover 'server02'),\n"
-              "expect.serves('server01', { from = 0 }),\n"
-              "expect.active('server01', { from = 70, to = 90 }),\n"
-              "expect.active('server01', { from = 140 }),\n"
-              "expect.moves { exactly = 0 },\n"
-              "expect.logged(\"the daemon can't start: server02 is off\"),\n"
-              "ends(160)");
+    assert_scenario_passes("at(30, crash 'server02'),\n"
+                           "at(60, recover 'server02'),\n"
+                           "at(90, kill_daemon { restart = 20 }, crash 'server02'),\n"
+                           "at(100, start_daemon()),\n"
+                           "at(130, recover 'server02'),\n"
+                           "expect.serves('server01', { from = 0 }),\n"
+                           "expect.active('server01', { from = 70, to = 90 }),\n"
+                           "expect.active('server01', { from = 140 }),\n"
+                           "expect.moves { exactly = 0 },\n"
+                           "expect.logged(\"the daemon can't start: server02 is off\"),\n"
+                           "ends(160)");
     ck_assert_str_eq(
-        story(30, 60.001), "30.000 fault: server02 crashes\n"
-                           "30.000 daemon: the daemon is down with server02, on which it runs\n"
-                           "60.000 fault: server02 boots\n"
-                           "60.000 daemon: the daemon starts\n");
-    ck_assert_str_eq(story(100, 129), "100.000 daemon: the daemon can't start: server02 is off\n");
+        format_timeline(30, 60.001),
+        "30.000 fault: server02 crashes\n"
+        "30.000 daemon: the daemon is down because its host server02 is off\n"
+        "60.000 fault: server02 boots\n"
+        "60.000 daemon: the daemon starts\n");
+    ck_assert_str_eq(
+        format_timeline(100, 129), "100.000 daemon: the daemon can't start: server02 is off\n");
 }
 
-TEST(commands_stand_in_the_timeline_with_what_became_of_them)
+TEST(timeline_shows_operator_commands_with_their_result)
 {
-    play("at(30, failback()),\n"
-         "at(40, failover { to = 'server02', reason = 'drill' }),\n"
-         "at(50, kill_daemon(), pause { reason = 'too late' }, kill_daemon()),");
+    play_scenario("at(30, failback()),\n"
+                  "at(40, failover { to = 'server02', reason = 'drill' }),\n"
+                  "at(50, kill_daemon(), pause { reason = 'too late' }, kill_daemon()),");
     ck_assert_str_eq(
-        story(30, 30), "30.000 operator: operator: failback: refused: server01 is the preferred "
-                       "healthy node and owns "
-                       "the group already\n");
+        format_timeline(30, 30),
+        "30.000 operator: operator: failback: refused: server01 is the preferred "
+        "healthy node and owns "
+        "the group already\n");
     ck_assert_msg(
         strncmp(
-            story(40, 40),
+            format_timeline(40, 40),
             "40.000 operator: operator: failover to server02 (drill)\n40.000 state: ",
             strlen("40.000 operator: operator: failover to server02 (drill)\n40.000 state: ")) == 0,
-        "%s", story(40, 40));
+        "%s", format_timeline(40, 40));
     ck_assert_str_eq(
-        story(50, 50), "50.000 daemon: the daemon is killed\n"
-                       "50.000 operator: operator: pause (too late): refused: the daemon is down\n"
-                       "50.000 daemon: the daemon is down already\n");
+        format_timeline(50, 50),
+        "50.000 daemon: the daemon is killed\n"
+        "50.000 operator: operator: pause (too late): refused: the daemon is down\n"
+        "50.000 daemon: the daemon is down already\n");
 }
 
-TEST(a_command_says_what_it_did_not_do)
+TEST(timeline_flags_a_command_that_had_no_effect)
 {
-    play("at(30, action_lies 'address.delete', failover()),");
+    play_scenario("at(30, action_lies 'address.delete', failover()),");
     ck_assert_msg(
         strstr(
-            story(30, 31), "command: server01: ip del 'it'\\''s an address': done, but nothing was "
-                           "done -> address.delete\n") != NULL,
-        "%s", story(30, 31));
+            format_timeline(30, 31),
+            "command: server01: ip del 'it'\\''s an address': done, but nothing was "
+            "done -> address.delete\n") != NULL,
+        "%s", format_timeline(30, 31));
 }
 
-static void types(const char *const *argv, const char *effect, const char *expected)
+static void assert_command_text(const char *const *argv, const char *effect, const char *expected)
 {
     struct world_request request = {.kind = WORLD_EXEC, .u.exec = {.argv = argv, .effect = effect}};
-    char text[RUN_STRIP_MAX];
+    char text[RUN_COMMAND_TEXT_MAX];
 
-    command_text_print(&request, text, sizeof text);
+    command_text_format(&request, text, sizeof text);
     ck_assert_str_eq(text, expected);
 }
 
-TEST(a_command_stands_as_it_would_be_typed)
+TEST(command_is_shown_with_shell_quoting)
 {
     static const char text[] =
         "if a\nthen\n  b 'c' &&\n d\nfi\ncase $1 in\n*) e ;;\nesac\nexit 0\n";
@@ -316,7 +326,7 @@ TEST(a_command_stands_as_it_would_be_typed)
     char expected[700] = "echo '";
     int i;
 
-    types(
+    assert_command_text(
         script, NULL,
         "sh -c 'if a; then b '\\''c'\\'' && d; fi; case $1 in *) e ;; esac; exit 0' sh 'x y' ''");
     for (i = 0; i < 250; i++) {
@@ -324,8 +334,8 @@ TEST(a_command_stands_as_it_would_be_typed)
         strcat(expected, i < 80 ? "ä" : "");
     }
     strcat(expected, "…'");
-    types(argv, NULL, expected);
-    types(
+    assert_command_text(argv, NULL, expected);
+    assert_command_text(
         (const char *const[]){"sh", "-c", many, NULL}, "service:db.service.stop",
         "stop db.service");
 }
@@ -353,31 +363,31 @@ static const struct {
 };
 #define ADDRESSES (int)(sizeof addresses / sizeof addresses[0])
 
-TEST_EACH(an_address_is_changed_by_commands_that_there_are, ADDRESSES)
+TEST_EACH(address_requests_are_shown_as_real_commands, ADDRESSES)
 {
-    char text[RUN_STRIP_MAX];
+    char text[RUN_COMMAND_TEXT_MAX];
 
-    command_text_print(&addresses[_i].request, text, sizeof text);
+    command_text_format(&addresses[_i].request, text, sizeof text);
     ck_assert_str_eq(text, addresses[_i].expected);
 }
 
-/* ---- What does not hold ---------------------------------------------------------------------- */
+/* ---- Failed expectations ---- */
 
 static const struct {
     const char *list, *message;
 } failures[] = {
     {"at(60, crash 'server01'),\nexpect.active('server01', { from = 10, to = 80 }),",
-     "a.lua:3: expected server01 Active from 10 s to 80 s: it was Degraded at 62.5 s"},
+     "a.lua:3: expected server01 Active from 10 s to 80 s: its state was Degraded at 62.5 s"},
     {"at(30, kill_daemon { restart = 5 }),\nexpect.active('server01', { from = 10, to = 80 }),",
      "a.lua:3: expected server01 Active from 10 s to 80 s: the daemon was down at 30 s"},
     {"expect.active('server02', { by = 20 }),",
-     "a.lua:2: expected server02 Active by 20 s: it was Standby at 20 s"},
+     "a.lua:2: expected server02 Active by 20 s: its state was Standby at 20 s"},
     {"expect.standby('server01', { at = 20 }),",
-     "a.lua:2: expected server01 Standby at 20 s: it was Active at 20 s"},
+     "a.lua:2: expected server01 Standby at 20 s: its state was Active at 20 s"},
     {"expect.degraded 'server01',\nends(33)",
-     "a.lua:2: expected server01 Degraded at the end: it was Active at 33 s"},
+     "a.lua:2: expected server01 Degraded at the end: its state was Active at 33 s"},
     {"expect.owner('nobody', { at = 20 }),",
-     "a.lua:2: expected nobody to own the group at 20 s: server01 held it at 20 s"},
+     "a.lua:2: expected nobody to own the group at 20 s: server01 owned the group at 20 s"},
     {"expect.serves('server02', { by = 20 }),",
      "a.lua:2: expected server02 to serve by 20 s: server01 served at 20 s"},
     {"at(20, bring_down('server01', 'address')),\nexpect.serves('server01', { from = 5, to = 30 "
@@ -387,44 +397,49 @@ static const struct {
      "expect.serves('server01', { from = 5, to = 30 }),",
      "a.lua:3: expected server01 to serve from 5 s to 30 s: server01 and server02 served at 20 s"},
     {"expect.blocked('unconfirmed', { by = 20 }),",
-     "a.lua:2: expected hold: unconfirmed by 20 s: no hold at 20 s"},
+     "a.lua:2: expected a block (unconfirmed) by 20 s: the group was not blocked at 20 s"},
     {"at(30, cut('client', 'server01')),\nat(50, restore_link('client', 'server01')),\n"
      "expect.outage { at_most = 12 },",
-     "a.lua:4: expected no outage longer than 12 s: it was 20 s, from 30 s to 50 s"},
+     "a.lua:4: expected no outage longer than 12 s: the longest outage lasted 20 s, from 30 s to "
+     "50 s"},
     {"at(30, cut('client', 'server01')),\nat(50, restore_link('client', 'server01')),\n"
      "expect.outage { at_most = 12, from = 10, to = 45 },",
-     "a.lua:4: expected no outage longer than 12 s from 10 s to 45 s: it was 15 s, from 30 s to "
+     "a.lua:4: expected no outage longer than 12 s from 10 s to 45 s: the longest outage lasted 15 "
+     "s, from 30 s to "
      "45 s"},
     {"running {},\nat(0, cut('client', 'server01'), cut('client', 'server02')),\n"
      "expect.outage { at_most = 12 },",
      "a.lua:4: expected no outage longer than 12 s: the client was never served"},
-    {"expect.moves { exactly = 1 },", "a.lua:2: expected exactly 1 move: there was none"},
+    {"expect.moves { exactly = 1 },", "a.lua:2: expected exactly 1 move: the group never moved"},
     {"at(20, failover()),\nexpect.moves { at_most = 0 },\nends(40)",
-     "a.lua:3: expected at most 0 moves: there was 1, the last at 20.306 s"},
+     "a.lua:3: expected at most 0 moves: the group moved 1 time, last at 20.306 s"},
     {"at(20, failover()),\nexpect.never 'a move',",
-     "a.lua:3: expected no move: there was one at 20.306 s"},
+     "a.lua:3: expected no move: the first occurred at 20.306 s"},
     {"at(20, failover()),\nexpect.never 'a failback',",
-     "a.lua:3: expected no failback: there was one at 20 s"},
+     "a.lua:3: expected no failback: the first occurred at 20 s"},
     {"at(20, failover()),\nexpect.never 'a command',",
-     "a.lua:3: expected no command that changes anything: there was one at 20.054 s"},
+     "a.lua:3: expected no command that changes anything on a node: the first occurred at 20.054 "
+     "s"},
     {"at(20, crash 'server01'),\nexpect.never 'a block',",
-     "a.lua:3: expected no hold: there was one at 24.96 s"},
+     "a.lua:3: expected no block: the first occurred at 24.96 s"},
     {"at(20, crash 'server01'),\nexpect.never 'nobody serves',",
-     "a.lua:3: expected no moment at which nobody serves: there was one at 20 s"},
+     "a.lua:3: expected no moment at which nobody serves: the first occurred at 20 s"},
     {"at(20, bring_up('server02', 'address'), bring_up('server02', 'service:postfix')),\n"
      "expect.never 'two nodes serve',",
-     "a.lua:3: expected no moment at which two nodes serve: there was one at 20 s"},
+     "a.lua:3: expected no moment at which two nodes serve: the first occurred at 20 s"},
     {"expect.logged('nothing of the kind', { by = 20 }),",
-     "a.lua:2: expected \"nothing of the kind\" to be said by 20 s: it was not"},
+     "a.lua:2: expected \"nothing of the kind\" in the timeline by 20 s: the expected text was not "
+     "logged"},
     {"at(20, failover()),\nexpect.logged({ 'the daemon starts', 'failover', 'the daemon starts' "
      "}),",
-     "a.lua:3: expected \"the daemon starts\", then \"failover\", then \"the daemon starts\" to be "
-     "said: \"the daemon starts\" was not"},
+     "a.lua:3: expected \"the daemon starts\", then \"failover\", then \"the daemon starts\" in "
+     "the timeline: \"the daemon starts\" was not logged"},
     {"at(20, failover()),\nexpect.logged({ 'Standby', 'nothing' }, { from = 19, to = 40 }),",
-     "a.lua:3: expected \"Standby\", then \"nothing\" to be said from 19 s to 40 s: \"nothing\" "
-     "was not"},
+     "a.lua:3: expected \"Standby\", then \"nothing\" in the timeline from 19 s to 40 s: "
+     "\"nothing\" "
+     "was not logged"},
     {"expect.not_logged 'the daemon starts',",
-     "a.lua:2: expected \"the daemon starts\" not to be said: it was, at 0 s"},
+     "a.lua:2: expected no \"the daemon starts\" in the timeline: the text was logged at 0 s"},
     {"at(step 'start postfx', crash 'server01'),\nends(30)",
      "a.lua:2: step start postfx never began"},
     {"at(step('stop postfix', { ends = true, nth = 2 }), crash 'server01'),\nat(20, "
@@ -433,47 +448,48 @@ static const struct {
 };
 #define FAILURES (int)(sizeof failures / sizeof failures[0])
 
-TEST_EACH(what_does_not_hold_is_said_in_words, FAILURES)
+TEST_EACH(failed_expectation_has_a_specific_message, FAILURES)
 {
-    ck_assert_int_eq(play(failures[_i].list), BATON_REFUSED);
+    ck_assert_int_eq(play_scenario(failures[_i].list), BATON_REFUSED);
     ck_assert_str_eq(error.text, failures[_i].message);
 }
 
-TEST(two_that_serve_fail_every_run_unless_a_hand_did_it)
+TEST(split_brain_fails_every_run_unless_caused_manually)
 {
-    must_hold("at(20, bring_up('server02', 'address'), bring_up('server02', 'service:postfix')),");
-    ck_assert_int_gt(run_figures(run).two_ms, 0);
-    must_hold("running { 'server01', 'server02' }, ends(30)");
+    assert_scenario_passes(
+        "at(20, bring_up('server02', 'address'), bring_up('server02', 'service:postfix')),");
+    ck_assert_int_gt(run_statistics(run).split_brain_ms, 0);
+    assert_scenario_passes("running { 'server01', 'server02' }, ends(30)");
     ck_assert_int_eq(
-        play("set { fence = 'hook' },\n"
-             "at(20, fence_lies(), cut('controller', 'server01')),"),
+        play_scenario("set { fence = 'hook' },\n"
+                      "at(20, fence_lies(), cut('controller', 'server01')),"),
         BATON_REFUSED);
     ck_assert_msg(
         strncmp(
-            error.text, "a.lua:1: expected two nodes never to serve at once: they did for ",
-            strlen("a.lua:1: expected two nodes never to serve at once: they did for ")) == 0,
+            error.text, "a.lua:1: expected no split brain: two nodes served for ",
+            strlen("a.lua:1: expected no split brain: two nodes served for ")) == 0,
         "%s", error.text);
 }
 
 TEST(a_policy_that_breaks_a_rule_fails_every_run)
 {
-    ck_assert_int_eq(play("set { breaks = true },\nat(20, crash 'server01'),"), BATON_REFUSED);
+    ck_assert_int_eq(
+        play_scenario("set { breaks = true },\nat(20, crash 'server01'),"), BATON_REFUSED);
     ck_assert_msg(
         strncmp(
-            error.text, "a.lua:1: expected the policy to keep its rules: at 22.5 s: mail.lua:20: ",
-            strlen("a.lua:1: expected the policy to keep its rules: at 22.5 s: mail.lua:20: ")) ==
-            0,
+            error.text, "a.lua:1: expected no policy error: at 22.5 s: mail.lua:20: ",
+            strlen("a.lua:1: expected no policy error: at 22.5 s: mail.lua:20: ")) == 0,
         "%s", error.text);
 }
 
-/* No policy that is known gets that far: the shortest sleep is a millisecond. */
-TEST(a_policy_that_never_comes_to_rest_fails_every_run)
+/* No known policy triggers this: the shortest sleep is a millisecond. */
+TEST(policy_that_never_settles_fails_every_run)
 {
-    const char rest[] = "a.lua:1: expected the policy to settle: at ";
+    const char rest[] = "a.lua:1: expected no endless remediation: at ";
 
-    ck_assert_int_eq(play("set { prays = 'yes' }, ends(60)"), BATON_REFUSED);
+    ck_assert_int_eq(play_scenario("set { prays = 'yes' }, ends(60)"), BATON_REFUSED);
     ck_assert_msg(strncmp(error.text, rest, strlen(rest)) == 0, "%s", error.text);
-    ck_assert_ptr_nonnull(strstr(error.text, ": it tried 100 remediations in "));
+    ck_assert_ptr_nonnull(strstr(error.text, ": the policy ran 100 remediations in "));
     ck_assert_ptr_nonnull(strstr(error.text, "pray on server0"));
     ck_assert_ptr_nonnull(strstr(error.text, "it can not hurt"));
 }
@@ -490,16 +506,17 @@ TEST(a_scenario_may_keep_a_policy_busy)
             i % 2 + 1);
     }
     snprintf(list + used, sizeof list - used, "expect.moves { exactly = 30 }");
-    must_hold(list);
+    assert_scenario_passes(list);
 }
 
-/* ---- Outages that nobody ends ---------------------------------------------------------------- */
+/* ---- Diagnostics ---- */
 
-TEST(why_nothing_moves_is_told_once)
+TEST(reason_for_a_refused_move_is_logged_once)
 {
-    must_hold("at(60, cut('controller', 'server02')), at(70, crash 'server01'), ends(300)");
+    assert_scenario_passes(
+        "at(60, cut('controller', 'server02')), at(70, crash 'server01'), ends(300)");
     ck_assert_str_eq(
-        story(80, 300),
+        format_timeline(80, 300),
         "80.000 notice: nothing moves: server02 → FailingOver: server01 unhealthy for 7.5 s: smtp "
         "failed "
         "3/3: no answer within 500 ms; not allowed now: server02 is not healthy: ssh failed 3/3: "
@@ -512,21 +529,21 @@ TEST(a_policy_that_diverges_is_named)
     enum baton_err err = BATON_OK;
     bool more = true;
 
-    begin("ends(30)", true);
+    start_scenario("ends(30)", true);
     while (err == BATON_OK && more) {
-        run_sim(run)->stuck = RUN_STUCK_MAX;
+        run_get_simulator(run)->stuck = RUN_STUCK_MAX;
         err = run_step(run, 30000, &more, &error);
     }
     ck_assert_int_eq(err, BATON_LIMIT);
     ck_assert_msg(
         strncmp(error.text, "mail.lua:1", 10) == 0 &&
             strstr(
-                error.text, ": this diverges: at 0 s more than 20000 things happen and the time "
-                            "doesn't go on; the last that changed anything: nothing yet") != NULL,
+                error.text, ": endless loop: at 0 s, more than 20000 events ran without the "
+                            "clock advancing; last decision: none yet") != NULL,
         "%s", error.text);
 }
 
-TEST(a_value_that_the_policy_refuses_is_told_with_the_scenarios_line)
+TEST(refused_setting_is_reported_with_the_scenario_line)
 {
     struct run_setup setup = {.group = "mail", .site = &site, .load = mail_policy_load};
     static const char text[] = "return scenario 'x' {\n  set { colour = 'blue' },\n}\n";
@@ -540,24 +557,25 @@ TEST(a_value_that_the_policy_refuses_is_told_with_the_scenarios_line)
         "%s", error.text);
 }
 
-TEST(verdicts_stand_in_the_order_of_the_file)
+TEST(verdicts_are_in_file_order)
 {
     const struct run_verdict *verdict;
     int n;
 
-    play("expect.active('server02', { by = 20 }),\nexpect.active('server01', { by = 20 }),");
-    n = run_verdicts(run, &verdict);
+    play_scenario(
+        "expect.active('server02', { by = 20 }),\nexpect.active('server01', { by = 20 }),");
+    n = run_get_expectation_results(run, &verdict);
     ck_assert_int_eq(n, 7);
-    ck_assert(!verdict[0].held && verdict[1].held && verdict[2].held);
+    ck_assert(!verdict[0].passed && verdict[1].passed && verdict[2].passed);
     ck_assert_str_eq(verdict[0].text, "server02 Active by 20 s");
-    ck_assert_str_eq(verdict[0].why, "it was Standby at 20 s");
+    ck_assert_str_eq(verdict[0].why, "its state was Standby at 20 s");
     ck_assert_int_eq(verdict[1].line, 3);
     ck_assert_str_eq(verdict[1].why, "");
     ck_assert_ptr_null(verdict[2].expect);
-    ck_assert_str_eq(verdict[2].text, "two nodes never to serve at once");
+    ck_assert_str_eq(verdict[2].text, "no split brain");
 }
 
-/* ---- For the explorer ------------------------------------------------------------------------ */
+/* ---- The explorer's interface ---- */
 
 TEST(a_run_is_driven_event_by_event)
 {
@@ -568,38 +586,40 @@ TEST(a_run_is_driven_event_by_event)
         .kind = SCENARIO_FAULT, .fault = {.kind = SIM_CRASH, .place = SIM_SHARE, .other = -1}};
     bool more = true;
 
-    begin("set { fence = 'hook' }, ends(1)", true);
+    start_scenario("set { fence = 'hook' }, ends(1)", true);
     while (more) {
         ck_assert_int_eq(run_step(run, 20000, &more, &error), BATON_OK);
     }
     ck_assert_int_eq(run_now_ms(run), 20000);
-    ck_assert_int_gt(run_points(run), 0);
-    ck_assert_int_eq(controller_group(run_controller(run))->owner, 0);
-    ck_assert_int_eq(run_do(run, &kill, &error), BATON_OK);
-    ck_assert_ptr_null(run_controller(run));
+    ck_assert_int_gt(run_count_decision_points(run), 0);
+    ck_assert_int_eq(controller_group(run_find_first_live_controller(run))->owner, 0);
+    ck_assert_int_eq(run_inject_action(run, &kill, &error), BATON_OK);
+    ck_assert_ptr_null(run_find_first_live_controller(run));
     do {
         ck_assert_int_eq(run_step(run, 30000, &more, &error), BATON_OK);
     } while (more);
-    ck_assert_ptr_nonnull(run_controller(run));
-    ck_assert_int_eq(run_do(run, &crash, &error), BATON_OK);
-    while (strcmp(run_point(run), "step is it off: hook fence on server01 begins") != 0) {
+    ck_assert_ptr_nonnull(run_find_first_live_controller(run));
+    ck_assert_int_eq(run_inject_action(run, &crash, &error), BATON_OK);
+    while (strcmp(
+               run_describe_last_decision(run),
+               "step fence-status: hook fence on server01 begins") != 0) {
         ck_assert_int_eq(run_step(run, 60000, &more, &error), BATON_OK);
-        ck_assert_msg(more, "%s", run_point(run));
+        ck_assert_msg(more, "%s", run_describe_last_decision(run));
     }
-    ck_assert_int_eq(run_do(run, &nonsense, &error), BATON_INVALID);
+    ck_assert_int_eq(run_inject_action(run, &nonsense, &error), BATON_INVALID);
 }
 
-static uint64_t digest_at(int64_t at_ms)
+static uint64_t run_and_get_digest(int64_t at_ms)
 {
     bool more = true;
 
     while (more) {
         ck_assert_int_eq(run_step(run, at_ms, &more, &error), BATON_OK);
     }
-    return run_digest(run);
+    return run_hash_state(run);
 }
 
-static void let(enum scenario_action_kind kind, enum sim_fault_kind fault)
+static void do_action(enum scenario_action_kind kind, enum sim_fault_kind fault)
 {
     struct scenario_action action = {
         .kind = kind,
@@ -608,50 +628,53 @@ static void let(enum scenario_action_kind kind, enum sim_fault_kind fault)
         .fault = {.kind = fault, .place = SIM_CONTROLLER, .other = SIM_NODE + 1},
     };
 
-    ck_assert_msg(run_do(run, &action, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(run_inject_action(run, &action, &error) == BATON_OK, "%s", error.text);
 }
 
-TEST(the_digest_is_of_what_matters_from_now_on)
+TEST(digest_covers_only_state_that_affects_the_future)
 {
     uint64_t quiet, cut, down;
 
-    begin("", true);
-    quiet = digest_at(200050);
-    ck_assert_msg(quiet == digest_at(260050), "an hour like any other");
-    digest_at(320000);
-    let(SCENARIO_FAULT, SIM_CUT);
-    cut = digest_at(320050);
+    start_scenario("", true);
+    quiet = run_and_get_digest(200050);
+    ck_assert_msg(quiet == run_and_get_digest(260050), "idle states must have the same digest");
+    run_and_get_digest(320000);
+    do_action(SCENARIO_FAULT, SIM_CUT);
+    cut = run_and_get_digest(320050);
     ck_assert(cut != quiet);
-    ck_assert(digest_at(321050) != cut);
-    digest_at(324000);
-    let(SCENARIO_FAULT, SIM_RESTORE_LINK);
-    ck_assert_msg(digest_at(560050) == quiet, "a fault that is over and forgotten");
-    let(SCENARIO_COMMAND, SIM_RESTORE_LINK); /* failover */
-    ck_assert_msg(digest_at(590050) != quiet, "another one owns the group");
-    digest_at(620000);
-    let(SCENARIO_KILL, SIM_RESTORE_LINK);
-    ck_assert_ptr_null(run_controller(run));
-    down = digest_at(620100);
-    ck_assert_msg(digest_at(622100) != down, "it starts again sooner");
+    ck_assert(run_and_get_digest(321050) != cut);
+    run_and_get_digest(324000);
+    do_action(SCENARIO_FAULT, SIM_RESTORE_LINK);
+    ck_assert_msg(
+        run_and_get_digest(560050) == quiet, "a repaired fault must not affect the digest");
+    do_action(SCENARIO_COMMAND, SIM_RESTORE_LINK); /* failover */
+    ck_assert_msg(run_and_get_digest(590050) != quiet, "a different owner must change the digest");
+    run_and_get_digest(620000);
+    do_action(SCENARIO_KILL, SIM_RESTORE_LINK);
+    ck_assert_ptr_null(run_find_first_live_controller(run));
+    down = run_and_get_digest(620100);
+    ck_assert_msg(
+        run_and_get_digest(622100) != down, "the time until the restart must affect the digest");
 }
 
-TEST(memory_stays_as_it_is_where_nothing_is_kept)
+TEST(memory_does_not_grow_in_a_quiet_run)
 {
     size_t size = (size_t)64 << 20;
     void *region = aligned_alloc(4096, size);
     size_t used;
 
-    memory_use(region, size);
-    begin(
+    memory_select_arena(region, size);
+    start_scenario(
         "at(3600, crash 'server02'),\nat(3700, recover 'server02'),\nends(22000),\n"
         "expect.not_logged 'no such thing'",
         true);
-    digest_at(7200000);
-    used = memory_used(region);
-    digest_at(21600000);
+    run_and_get_digest(7200000);
+    used = memory_region_used_bytes(region);
+    run_and_get_digest(21600000);
     ck_assert_msg(
-        memory_used(region) == used, "%zu bytes more after six hours", memory_used(region) - used);
+        memory_region_used_bytes(region) == used, "%zu bytes more after six hours",
+        memory_region_used_bytes(region) - used);
     tear_down();
-    memory_use(NULL, 0);
+    memory_select_arena(NULL, 0);
     free(region);
 }

@@ -1,5 +1,4 @@
-/* Reading a scenario: what it says comes out as it was meant, and every mistake is told with
- * the line on which it was made. */
+/* Tests the parsing of scenario files, and that every error names its line. */
 #include "sim/scenario/scenario.h"
 #include "unit.h"
 
@@ -26,7 +25,7 @@ static const struct site peers = {
 
 static struct baton_error error;
 
-static struct scenario *read_for(const char *text, const struct site *of)
+static struct scenario *parse_for_site(const char *text, const struct site *of)
 {
     struct scenario *scenario = NULL;
 
@@ -35,24 +34,24 @@ static struct scenario *read_for(const char *text, const struct site *of)
     return scenario;
 }
 
-static struct scenario *read_text(const char *text)
+static struct scenario *parse_scenario(const char *text)
 {
-    return read_for(text, &site);
+    return parse_for_site(text, &site);
 }
 
-static struct scenario *must_read(const char *text)
+static struct scenario *parse_or_fail(const char *text)
 {
-    struct scenario *scenario = read_text(text);
+    struct scenario *scenario = parse_scenario(text);
 
     ck_assert_msg(scenario != NULL, "%s", error.text);
     return scenario;
 }
 
-/* ---- What it says ------------------------------------------------------------------------ */
+/* ---- Valid scenarios ---- */
 
-TEST(a_story_is_read_in_order)
+TEST(scenario_events_are_parsed_in_order)
 {
-    struct scenario *s = must_read(
+    struct scenario *s = parse_or_fail(
         "return scenario 'lunch' {\n"
         "  set { fence = 'hook', every = 2.5, sudo = true },\n"
         "  running { 'server02' },\n"
@@ -98,19 +97,19 @@ TEST(a_story_is_read_in_order)
 
 TEST(expectations_are_read_with_their_spans)
 {
-    struct scenario *s = must_read("return scenario 'x' {\n"
-                                   "  expect.active('server02', { from = 75, to = 880 }),\n"
-                                   "  expect.standby('server01', { by = 900 }),\n"
-                                   "  expect.owner('nobody', { at = 0.5 }),\n"
-                                   "  expect.serves 'server01',\n"
-                                   "  expect.blocked('any', { to = 10 }),\n"
-                                   "  expect.blocked 'unconfirmed',\n"
-                                   "  expect.outage { at_most = 12.5 },\n"
-                                   "  expect.moves { exactly = 1 },\n"
-                                   "  expect.moves { at_least = 2 },\n"
-                                   "  expect.never 'a fence',\n"
-                                   "  expect.logged('gone', { from = 5 }),\n"
-                                   "}\n");
+    struct scenario *s = parse_or_fail("return scenario 'x' {\n"
+                                       "  expect.active('server02', { from = 75, to = 880 }),\n"
+                                       "  expect.standby('server01', { by = 900 }),\n"
+                                       "  expect.owner('nobody', { at = 0.5 }),\n"
+                                       "  expect.serves 'server01',\n"
+                                       "  expect.blocked('any', { to = 10 }),\n"
+                                       "  expect.blocked 'unconfirmed',\n"
+                                       "  expect.outage { at_most = 12.5 },\n"
+                                       "  expect.moves { exactly = 1 },\n"
+                                       "  expect.moves { at_least = 2 },\n"
+                                       "  expect.never 'a fence',\n"
+                                       "  expect.logged('gone', { from = 5 }),\n"
+                                       "}\n");
     const struct scenario_expect *e = s->expect;
 
     ck_assert_int_eq(s->n_expects, 11);
@@ -141,9 +140,9 @@ TEST(expectations_are_read_with_their_spans)
     scenario_free(s);
 }
 
-TEST(a_story_can_be_made_by_loops_and_functions)
+TEST(scenario_can_use_loops_and_functions)
 {
-    struct scenario *s = must_read(
+    struct scenario *s = parse_or_fail(
         "local function flap(from, times)\n"
         "  local list = {}\n"
         "  for i = 0, times - 1 do\n"
@@ -171,13 +170,13 @@ TEST(a_story_can_be_made_by_loops_and_functions)
     scenario_free(s);
 }
 
-TEST(every_fault_can_be_written_as_its_shape_says)
+TEST(every_fault_accepts_the_arguments_of_its_shape)
 {
     static const char *const arguments[] = {
         [SIM_SHAPE_NONE] = "()",
         [SIM_SHAPE_NODE] = " 'server01'",
         [SIM_SHAPE_SERVICE] = "('server01', 'postfix')",
-        [SIM_SHAPE_THING] = "('server01', 'address')",
+        [SIM_SHAPE_RESOURCE] = "('server01', 'address')",
         [SIM_SHAPE_LINK] = "('client', 'server01')",
         [SIM_SHAPE_LINK_VALUE] = "('client', 'server01', 0.5)",
         [SIM_SHAPE_SHARE] = "()",
@@ -192,14 +191,14 @@ TEST(every_fault_can_be_written_as_its_shape_says)
     int i;
 
     for (i = 0; i < SIM_FAULTS; i++) {
-        const struct sim_fault_row *row = sim_fault_row((enum sim_fault_kind)i);
+        const struct sim_fault_definition *row = sim_fault_definition((enum sim_fault_kind)i);
         struct scenario *s;
         char text[200];
 
         snprintf(
             text, sizeof text, "return scenario 'x' { at(1, %s%s) }", row->name,
             arguments[row->shape]);
-        s = read_for(text, sim_fault_wants_peers(row->kind) ? &peers : &site);
+        s = parse_for_site(text, sim_fault_requires_peer_mode(row->kind) ? &peers : &site);
         ck_assert_msg(s != NULL, "%s", error.text);
         ck_assert_int_eq(s->event[0].action.fault.kind, i);
         if (row->shape == SIM_SHAPE_ACTION || row->shape == SIM_SHAPE_ACTION_TIME) {
@@ -211,120 +210,132 @@ TEST(every_fault_can_be_written_as_its_shape_says)
     }
 }
 
-TEST(times_are_as_short_as_they_are_exact)
+TEST(times_are_formatted_without_trailing_zeros)
 {
     char text[SCENARIO_TIME_MAX];
 
-    ck_assert_str_eq(scenario_time(60000, text), "60 s");
-    ck_assert_str_eq(scenario_time(60250, text), "60.25 s");
-    ck_assert_str_eq(scenario_time(1, text), "0.001 s");
-    ck_assert_str_eq(scenario_number(-500, text), "-0.5");
-    ck_assert_str_eq(scenario_number(0, text), "0");
+    ck_assert_str_eq(scenario_format_seconds_with_unit(60000, text), "60 s");
+    ck_assert_str_eq(scenario_format_seconds_with_unit(60250, text), "60.25 s");
+    ck_assert_str_eq(scenario_format_seconds_with_unit(1, text), "0.001 s");
+    ck_assert_str_eq(scenario_format_seconds(-500, text), "-0.5");
+    ck_assert_str_eq(scenario_format_seconds(0, text), "0");
 }
 
-/* ---- Mistakes ------------------------------------------------------------------------------ */
+/* ---- Errors ---- */
 
-#define STORY(list) "return scenario 'x' {\n" list "}\n"
-#define NODES       "there are: server01, server02"
+#define SCENARIO_TEXT(list) "return scenario 'x' {\n" list "}\n"
+#define NODES               "there are: server01, server02"
 
 static const struct mistake {
     const char *text, *message;
 } mistakes[] = {
-    {STORY("at(60, crash 'server03'),\n"), "a.lua:2: there is no node 'server03'; " NODES},
-    {STORY("at(5, failover { to = 'x' })\n"), "a.lua:2: there is no node 'x'; " NODES},
-    {STORY("running { 'server09' }\n"), "a.lua:2: there is no node 'server09'; " NODES},
-    {STORY("at(5, cut('controller', 'nowhere'))\n"),
+    {SCENARIO_TEXT("at(60, crash 'server03'),\n"), "a.lua:2: there is no node 'server03'; " NODES},
+    {SCENARIO_TEXT("at(5, failover { to = 'x' })\n"), "a.lua:2: there is no node 'x'; " NODES},
+    {SCENARIO_TEXT("running { 'server09' }\n"), "a.lua:2: there is no node 'server09'; " NODES},
+    {SCENARIO_TEXT("at(5, cut('controller', 'nowhere'))\n"),
      "a.lua:2: there is no place 'nowhere'; there are: controller, client, gateway, share, store, "
      "server01, server02"},
-    {STORY("at(5, jump_clock('client', 5))\n"),
+    {SCENARIO_TEXT("at(5, jump_clock('client', 5))\n"),
      "a.lua:2: there is no node 'client'; there are: controller, server01, server02"},
-    {STORY("expect.activ 'server01',\n"),
+    {SCENARIO_TEXT("expect.activ 'server01',\n"),
      "a.lua:2: there is no expectation 'activ'; there are: active, blocked, degraded, "
      "failing_back, "
      "failing_over, logged, moves, never, not_logged, outage, owner, row, serves, "
      "standby"},
-    {STORY("expect.never 'two node serve',\n"),
+    {SCENARIO_TEXT("expect.never 'two node serve',\n"),
      "a.lua:2: there is no expect.never 'two node serve'; there are: two nodes serve, nobody "
      "serves, a move, a failover, a failback, a failed move, a fence, a block, a command"},
-    {STORY("expect.blocked 'nope'\n"), "a.lua:2: there is no kind of block 'nope'; there are: "
-                                       "none, split-brain, unconfirmed, policy, "
-                                       "journal, frozen, epoch, ask, any"},
-    {STORY("at(60, crash 'server01'),\nat(30, recover 'server01'),\n"),
+    {SCENARIO_TEXT("expect.blocked 'nope'\n"),
+     "a.lua:2: there is no block reason 'nope'; there are: "
+     "none, split-brain, unconfirmed, policy, "
+     "journal, frozen, epoch, ask, any"},
+    {SCENARIO_TEXT("at(60, crash 'server01'),\nat(30, recover 'server01'),\n"),
      "a.lua:3: at(30) lies in the past: the line above is at 60 s"},
-    {STORY("at(-5, crash 'server01')\n"),
+    {SCENARIO_TEXT("at(-5, crash 'server01')\n"),
      "a.lua:2: at(-5) lies in the past: a scenario begins at 0 s"},
-    {STORY("at(0/0, crash 'server01')\n"), NULL}, /* how it is written differs */
-    {STORY("expect.active('server01', { by = -1 })\n"),
+    {SCENARIO_TEXT("at(0/0, crash 'server01')\n"), NULL}, /* the spelling of NaN varies */
+    {SCENARIO_TEXT("expect.active('server01', { by = -1 })\n"),
      "a.lua:2: by(-1) lies in the past: a scenario begins at 0 s"},
-    {STORY("at(1e12, crash 'server01')\n"),
-     "a.lua:2: at(1e+12) never comes: a scenario ends within 3660 days"},
-    {STORY("at(60000000, crash 'server01'),\nexpect.moves { exactly = 1 }\n"),
-     "a.lua:2: 60000000 s is more than a day, and times are in seconds; if it is meant, write "
+    {SCENARIO_TEXT("at(1e12, crash 'server01')\n"),
+     "a.lua:2: at(1e+12) is too late: a scenario must end within 3660 days"},
+    {SCENARIO_TEXT("at(60000000, crash 'server01'),\nexpect.moves { exactly = 1 }\n"),
+     "a.lua:2: 60000000 s is more than a day, and times are in seconds; if that is intended, write "
      "ends(60000060) too"},
-    {STORY("at(60, crash 'server01'),\nexpect.active('server02', { by = 90000 })\n"),
-     "a.lua:3: 90000 s is more than a day, and times are in seconds; if it is meant, write "
+    {SCENARIO_TEXT("at(60, crash 'server01'),\nexpect.active('server02', { by = 90000 })\n"),
+     "a.lua:3: 90000 s is more than a day, and times are in seconds; if that is intended, write "
      "ends(90060) too"},
-    {STORY("ends(math.huge)\n"),
-     "a.lua:2: ends(inf) never comes: a scenario ends within 3660 days"},
-    {STORY("at(50, crash 'server01'),\nends(20)\n"),
+    {SCENARIO_TEXT("ends(math.huge)\n"),
+     "a.lua:2: ends(inf) is too late: a scenario must end within 3660 days"},
+    {SCENARIO_TEXT("at(50, crash 'server01'),\nends(20)\n"),
      "a.lua:3: ends(20) lies before at(50) of line 2"},
-    {STORY("expect.active('server01', { by = 60 }),\nends(20)\n"),
+    {SCENARIO_TEXT("expect.active('server01', { by = 60 }),\nends(20)\n"),
      "a.lua:2: 60 s lies after the end of the scenario at 20 s"},
-    {STORY("expect.active('server01', { from = 50, to = 20 })\n"),
+    {SCENARIO_TEXT("expect.active('server01', { from = 50, to = 20 })\n"),
      "a.lua:2: to = 20 lies before from = 50"},
-    {STORY("expect.active('server01', { to = 50, by = 60 })\n"),
-     "a.lua:2: a span is { from =, to = }, { from =, by = } or { at = }, not two of them"},
-    {STORY("expect.active('server01', { from = 50, by = 20 })\n"),
+    {SCENARIO_TEXT("expect.active('server01', { to = 50, by = 60 })\n"),
+     "a.lua:2: a time range must be exactly one of { from =, to = }, { from =, by = } and { at = "
+     "}"},
+    {SCENARIO_TEXT("expect.active('server01', { from = 50, by = 20 })\n"),
      "a.lua:2: by = 20 lies before from = 50"},
-    {STORY("expect.active('server01', { untill = 5 })\n"),
-     "a.lua:2: this expectation has no 'untill'; it has: at, by, from, to"},
-    {STORY("expect.moves { exactly = 1, at_most = 2 }\n"),
+    {SCENARIO_TEXT("expect.active('server01', { untill = 5 })\n"),
+     "a.lua:2: this expectation has no option 'untill'; it has: at, by, from, to"},
+    {SCENARIO_TEXT("expect.moves { exactly = 1, at_most = 2 }\n"),
      "a.lua:2: expect.moves: exactly can't be combined with at_least or at_most"},
-    {STORY("expect.moves {}\n"),
+    {SCENARIO_TEXT("expect.moves {}\n"),
      "a.lua:2: expect.moves needs a number: expect.moves { exactly = N }"},
-    {STORY("expect.outage {}\n"),
+    {SCENARIO_TEXT("expect.outage {}\n"),
      "a.lua:2: expect.outage needs a limit: expect.outage { at_most = SECONDS }"},
-    {STORY("expect.logged {}\n"),
+    {SCENARIO_TEXT("expect.logged {}\n"),
      "a.lua:2: expect.logged needs texts, in their order: expect.logged { \"one\", \"two\" }"},
-    {STORY("expect.logged { 'one', 2 }\n"),
+    {SCENARIO_TEXT("expect.logged { 'one', 2 }\n"),
      "a.lua:2: expect.logged: text 2 of the list is not a line of text"},
-    {STORY("expect.logged { 'one\\ntwo' }\n"),
+    {SCENARIO_TEXT("expect.logged { 'one\\ntwo' }\n"),
      "a.lua:2: expect.logged: text 1 of the list is not a line of text"},
-    {STORY("expect.logged { ('x'):rep(200), ('x'):rep(55) }\n"),
+    {SCENARIO_TEXT("expect.logged { ('x'):rep(200), ('x'):rep(55) }\n"),
      "a.lua:2: expect.logged: these texts are longer than 256 bytes"},
-    {STORY("at(5, kill_daemon { restart = 5, record = 'kept' })\n"),
-     "a.lua:2: kill_daemon has no 'record'; it has: restart, records, edit, set"},
-    {STORY("at(5, kill_daemon { records = 'burnt' })\n"),
-     "a.lua:2: there is no fate of records 'burnt'; there are: kept, lost"},
-    {STORY("at(5, cut('client', 'server01', { oneway = true }))\n"),
-     "a.lua:2: cut has no 'oneway'; it has: one_way"},
-    {STORY("at(5, cut('client', 'client'))\n"), "a.lua:2: cut: a link has two ends"},
-    {STORY("at(5, cut('server02', 'controller'))\n"),
+    {SCENARIO_TEXT("at(5, kill_daemon { restart = 5, record = 'kept' })\n"),
+     "a.lua:2: kill_daemon has no option 'record'; it has: restart, records, edit, set"},
+    {SCENARIO_TEXT("at(5, kill_daemon { records = 'burnt' })\n"),
+     "a.lua:2: there is no records value 'burnt'; there are: kept, lost"},
+    {SCENARIO_TEXT("at(5, cut('client', 'server01', { oneway = true }))\n"),
+     "a.lua:2: cut has no option 'oneway'; it has: one_way"},
+    {SCENARIO_TEXT("at(5, cut('client', 'client'))\n"),
+     "a.lua:2: cut: a network link needs two different hosts"},
+    {SCENARIO_TEXT("at(5, cut('server02', 'controller'))\n"),
      "a.lua:2: cut: the controller runs on that node, no link is between them"},
-    {STORY("at(5, lossy('client', 'server01', 3))\n"), "a.lua:2: lossy: 3 is not between 0 and 1"},
-    {STORY("at(5, action_fails 'addressadd')\n"),
-     "a.lua:2: action_fails: 'addressadd' is not an effect; write THING.VERB: \"address.add\""},
-    {STORY("at(5, crash('server01', 3))\n"), "a.lua:2: crash takes exactly 1 argument, not 2"},
-    {STORY("at(5, veto(1))\n"), "a.lua:2: veto takes no argument: write veto()"},
-    {STORY("at(5, crash(5))\n"), "a.lua:2: crash: a node must be a text, not a number"},
-    {STORY("at(5, 'crash')\n"),
+    {SCENARIO_TEXT("at(5, lossy('client', 'server01', 3))\n"),
+     "a.lua:2: lossy: 3 is not between 0 and 1"},
+    {SCENARIO_TEXT("at(5, action_fails 'addressadd')\n"),
+     "a.lua:2: action_fails: 'addressadd' does not name an action; write RESOURCE.VERB: "
+     "\"address.add\""},
+    {SCENARIO_TEXT("at(5, crash('server01', 3))\n"),
+     "a.lua:2: crash takes exactly 1 argument, not 2"},
+    {SCENARIO_TEXT("at(5, veto(1))\n"), "a.lua:2: veto takes no argument: write veto()"},
+    {SCENARIO_TEXT("at(5, crash(5))\n"), "a.lua:2: crash: a node must be a string, not a number"},
+    {SCENARIO_TEXT("at(5, 'crash')\n"),
      "a.lua:2: at(…): its argument 2 must be a fault or a command, not a string"},
-    {STORY("at(5)\n"), "a.lua:2: at(…) takes a time or a step, and what happens then"},
-    {STORY("at('noon', crash 'server01')\n"), "a.lua:2: at takes a time in seconds, not a string"},
-    {STORY("crash 'server01'\n"), "a.lua:2: this has no time: put it into at(TIME, …)"},
-    {STORY("step 'start postfix'\n"),
-     "a.lua:2: nothing happens at this step: put it into at(step(…), …)"},
-    {STORY("ends(5),\nends(6)\n"), "a.lua:3: ends(…) is given twice"},
-    {STORY("running {},\nrunning {}\n"), "a.lua:3: running { … } is given twice"},
-    {STORY("set { a = {} }\n"),
-     "a.lua:2: set: a must be a text, a number or a boolean, not a table"},
-    {STORY("foo = 3\n"), "a.lua:1: the list of a scenario has no names: 'foo' belongs into set"},
-    {STORY("at(5, crash 'server01'), 'and so on'\n"),
-     "a.lua:2: what comes after this line is a string, not a part of a scenario"},
-    {STORY("at(50 crash 'server01')\n"), "a.lua:2: ')' expected near 'crash'"},
-    {STORY("error('my own')\n"), "a.lua:2: my own"},
-    {STORY("format('%p', 'x')\n"), NULL},
-    {STORY("('%p'):format('x')\n"), "a.lua:2: format has no %p here"},
+    {SCENARIO_TEXT("at(5)\n"), "a.lua:2: at(…) needs a time or a step, and at least one action"},
+    {SCENARIO_TEXT("at('noon', crash 'server01')\n"),
+     "a.lua:2: at takes a time in seconds, not a string"},
+    {SCENARIO_TEXT("crash 'server01'\n"),
+     "a.lua:2: this action has no time: put it into at(TIME, …)"},
+    {SCENARIO_TEXT("step 'start postfix'\n"),
+     "a.lua:2: this step has no action: put it into at(step(…), …)"},
+    {SCENARIO_TEXT("ends(5),\nends(6)\n"), "a.lua:3: ends(…) is given twice"},
+    {SCENARIO_TEXT("running {},\nrunning {}\n"), "a.lua:3: running { … } is given twice"},
+    {SCENARIO_TEXT("set { a = {} }\n"),
+     "a.lua:2: set: a must be a string, a number or a boolean, not a table"},
+    {SCENARIO_TEXT("foo = 3\n"),
+     "a.lua:1: a scenario's list can't have named entries: put 'foo' into set { … }"},
+    {SCENARIO_TEXT("at(5, crash 'server01'), 'and so on'\n"),
+     "a.lua:2: the item after this line is a string, not an action, expectation or setting"},
+    {SCENARIO_TEXT("at(50 crash 'server01')\n"),
+     "a.lua:2: a comma is missing before 'crash'; write a comma between items, or .. between "
+     "texts. (Lua: ')' expected near 'crash')"},
+    {SCENARIO_TEXT("error('my own')\n"), "a.lua:2: my own"},
+    {SCENARIO_TEXT("format('%p', 'x')\n"), NULL},
+    {SCENARIO_TEXT("('%p'):format('x')\n"),
+     "a.lua:2: string.format: %p is not allowed in a scenario"},
     {"\nreturn 5\n",
      "a.lua:2: a scenario's file ends with `return scenario \"NAME\" { … }`, this one returns a "
      "number"},
@@ -333,23 +344,25 @@ static const struct mistake {
      "nothing"},
     {"return scenario 'x'\n",
      "a.lua:1: a scenario's file ends with `return scenario \"NAME\" { … }`, this one returns a "
-     "name without its list"},
+     "scenario name without its { … }"},
     {"local a = scenario 'x'\nreturn scenario 'y' {}\n",
      "a.lua:2: a file has one scenario: the other is on line 1"},
-    {"return scenario {}\n", "a.lua:1: scenario: its name must be a text, not a table"},
+    {"return scenario {}\n", "a.lua:1: scenario: its name must be a string, not a table"},
     {"\x1bLua", NULL},
     {"local x = 0\nwhile true do\n  x = x + 1\nend\n",
-     "a.lua:3: this does not end: a scenario may run 5000000 instructions"},
-    {"local x = 'a'\nwhile true do x = x .. x end\n", "a.lua:2: takes more than 32 MiB of memory"},
-    {"local x = {}\nlocal y = ('x'):rep(1e9)\n", "a.lua:2: takes more than 32 MiB of memory"},
+     "a.lua:3: the scenario file does not terminate: the limit is 5000000 Lua instructions"},
+    {"local x = 'a'\nwhile true do x = x .. x end\n",
+     "a.lua:2: the scenario file uses more than 32 MiB of memory"},
+    {"local x = {}\nlocal y = ('x'):rep(1e9)\n",
+     "a.lua:2: the scenario file uses more than 32 MiB of memory"},
 };
 #define MISTAKES (int)(sizeof mistakes / sizeof mistakes[0])
 
-TEST_EACH(a_mistake_is_told_with_its_line, MISTAKES)
+TEST_EACH(error_is_reported_with_its_line, MISTAKES)
 {
-    struct scenario *s = read_text(mistakes[_i].text);
+    struct scenario *s = parse_scenario(mistakes[_i].text);
 
-    ck_assert_msg(s == NULL, "this was read:\n%s", mistakes[_i].text);
+    ck_assert_msg(s == NULL, "this scenario was accepted:\n%s", mistakes[_i].text);
     if (mistakes[_i].message != NULL) {
         ck_assert_str_eq(error.text, mistakes[_i].message);
     } else {
@@ -358,11 +371,11 @@ TEST_EACH(a_mistake_is_told_with_its_line, MISTAKES)
     ck_assert(error.code == BATON_INVALID || error.code == BATON_LIMIT);
 }
 
-/* ---- Among peers ----------------------------------------------------------------------------- */
+/* ---- Peer mode ---- */
 
-TEST(among_peers_a_baton_is_named_by_its_node)
+TEST(in_peer_mode_a_daemon_is_addressed_by_its_node)
 {
-    struct scenario *s = read_for(
+    struct scenario *s = parse_for_site(
         "return scenario 'x' {\n"
         "  at(10, kill_daemon('server02', { restart = 5, records = 'kept' })),\n"
         "  at(20, kill_daemon 'server01', start_daemon 'server01'),\n"
@@ -387,28 +400,28 @@ TEST(among_peers_a_baton_is_named_by_its_node)
 }
 
 static const struct mistake peer_mistakes[] = {
-    {STORY("at(1, kill_daemon { restart = 5 }),\n"),
-     "a.lua:2: kill_daemon: there is a Baton on every node: kill_daemon \"NODE\" says whose"},
-    {STORY("at(1, start_daemon()),\n"),
-     "a.lua:2: start_daemon: there is a Baton on every node: start_daemon \"NODE\" says whose"},
-    {STORY("at(1, cut('controller', 'server01')),\n"),
+    {SCENARIO_TEXT("at(1, kill_daemon { restart = 5 }),\n"),
+     "a.lua:2: kill_daemon: in peer mode, name the daemon's node: kill_daemon \"NODE\""},
+    {SCENARIO_TEXT("at(1, start_daemon()),\n"),
+     "a.lua:2: start_daemon: in peer mode, name the daemon's node: start_daemon \"NODE\""},
+    {SCENARIO_TEXT("at(1, cut('controller', 'server01')),\n"),
      "a.lua:2: there is no place 'controller'; there are: client, gateway, share, store, server01, "
      "server02"},
-    {STORY("at(1, hang 'controller'),\n"),
+    {SCENARIO_TEXT("at(1, hang 'controller'),\n"),
      "a.lua:2: there is no node 'controller'; there are: server01, server02"},
 };
 
 TEST_EACH(among_peers_there_is_no_controller, COUNT(peer_mistakes))
 {
-    ck_assert_ptr_null(read_for(peer_mistakes[_i].text, &peers));
+    ck_assert_ptr_null(parse_for_site(peer_mistakes[_i].text, &peers));
     ck_assert_str_eq(error.text, peer_mistakes[_i].message);
 }
 
 TEST(one_controller_takes_all_commands)
 {
-    ck_assert_ptr_null(read_text(STORY("at(1, failback { at = 'server01' }),\n")));
+    ck_assert_ptr_null(parse_scenario(SCENARIO_TEXT("at(1, failback { at = 'server01' }),\n")));
     ck_assert_str_eq(
-        error.text, "a.lua:2: at: one controller takes all commands, not one on each node");
+        error.text, "a.lua:2: the command option 'at' needs peer mode (a batond on each node)");
 }
 
 static const char *const words[] = {
@@ -422,7 +435,7 @@ static const char *const words[] = {
     "failover",
     "kill_daemon",
     "maintenance",
-    "maintenance_over",
+    "end_maintenance",
     "pause",
     "resume",
     "scenario",
@@ -437,11 +450,11 @@ TEST(an_unknown_word_lists_all_faults_and_words)
 {
     int i;
 
-    ck_assert_ptr_null(read_text(STORY("at(60, crashh 'server01'),\n")));
+    ck_assert_ptr_null(parse_scenario(SCENARIO_TEXT("at(60, crashh 'server01'),\n")));
     ck_assert_ptr_eq(
         strstr(error.text, "a.lua:2: there is no fault 'crashh'; there are: crash, "), error.text);
     for (i = 0; i < SIM_FAULTS; i++) {
-        const char *name = sim_fault_row((enum sim_fault_kind)i)->name;
+        const char *name = sim_fault_definition((enum sim_fault_kind)i)->name;
 
         ck_assert_msg(strstr(error.text, name) != NULL, "%s is not in: %s", name, error.text);
     }
@@ -450,8 +463,8 @@ TEST(an_unknown_word_lists_all_faults_and_words)
     }
 }
 
-/* Every word that is said to be there is, and the environment has nothing else. */
-TEST(nothing_in_it_reaches_outside)
+/* The Lua environment contains every listed word, and no function that can escape the sandbox. */
+TEST(scenario_cannot_escape_the_sandbox)
 {
     static const char *const gone[] = {
         "os",     "io",    "debug", "require", "load",         "dofile",      "loadfile",
@@ -466,7 +479,7 @@ TEST(nothing_in_it_reaches_outside)
 
         snprintf(
             text, sizeof text, "local x = %s\nif x then error('there', 0) end\nx = x + 1", gone[i]);
-        s = read_text(text);
+        s = parse_scenario(text);
         ck_assert_ptr_null(s);
         ck_assert_msg(
             strstr(error.text, ": there") == NULL || strstr(error.text, "there is no fault"),
@@ -474,7 +487,7 @@ TEST(nothing_in_it_reaches_outside)
     }
     for (i = 0; words[i] != NULL; i++) {
         snprintf(text, sizeof text, "error(type(%s), 0)", words[i]);
-        ck_assert_ptr_null(read_text(text));
+        ck_assert_ptr_null(parse_scenario(text));
         ck_assert_str_eq(
             error.text, strcmp(words[i], "expect") == 0 || strcmp(words[i], "alert") == 0
                             ? "a.lua:1: table"
@@ -482,18 +495,18 @@ TEST(nothing_in_it_reaches_outside)
     }
 }
 
-TEST(too_much_is_refused)
+TEST(oversized_scenario_is_refused)
 {
-    ck_assert_ptr_null(read_text("local list = {}\n"
-                                 "for i = 1, 300 do list[i] = at(i, crash 'server01') end\n"
-                                 "return scenario 'x' { list }\n"));
+    ck_assert_ptr_null(parse_scenario("local list = {}\n"
+                                      "for i = 1, 300 do list[i] = at(i, crash 'server01') end\n"
+                                      "return scenario 'x' { list }\n"));
     ck_assert_str_eq(error.text, "a.lua:2: a scenario has at most 256 actions");
-    ck_assert_ptr_null(read_text("local list = {}\n"
-                                 "for i = 1, 300 do list[i] = expect.serves 'server01' end\n"
-                                 "return scenario 'x' { list }\n"));
+    ck_assert_ptr_null(parse_scenario("local list = {}\n"
+                                      "for i = 1, 300 do list[i] = expect.serves 'server01' end\n"
+                                      "return scenario 'x' { list }\n"));
     ck_assert_str_eq(error.text, "a.lua:2: a scenario has at most 128 expectations");
-    ck_assert_ptr_null(read_text("local list = {}\n"
-                                 "list[1] = list\n"
-                                 "return scenario 'x' { list }\n"));
+    ck_assert_ptr_null(parse_scenario("local list = {}\n"
+                                      "list[1] = list\n"
+                                      "return scenario 'x' { list }\n"));
     ck_assert_str_eq(error.text, "a.lua:3: lists are nested more than 16 deep");
 }

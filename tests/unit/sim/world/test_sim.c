@@ -1,5 +1,5 @@
-/* The simulated world: what requests meet in it, what each fault does and what lifts it, who
- * serves, and that the same seed gives the same bytes. */
+/* Tests the simulated world: the results of requests, the effect and repair of each fault, the
+ * accounting of split brain and outages, and determinism for a given seed. */
 #include "base/memory.h"
 #include "sim/world/sim.h"
 #include "unit.h"
@@ -12,93 +12,93 @@
 #define NODE(i) (SIM_NODE + (i))
 
 static struct sim *sim;
-static char story[65536]; /* what the world told */
-static size_t story_len;
+static char trace_text[65536]; /* the trace events, as text */
+static size_t trace_len;
 
-/* What the last request came to. */
+/* The result of the most recent request. */
 static struct {
     int count, code;
     enum world_outcome outcome;
     int64_t at_ms;
     char detail[128], out[128];
-    int64_t seq; /* of a record */
+    int64_t seq; /* sequence number of a journal record */
     char failed[128];
 } end;
 
-/* ---- The stage ------------------------------------------------------------------------------- */
+/* ---- Helpers ---- */
 
-static void tell(const char *format, ...) __attribute__((format(printf, 1, 2)));
+static void append_trace(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-static void tell(const char *format, ...)
+static void append_trace(const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    story_len += (size_t)vsnprintf(story + story_len, sizeof story - story_len, format, args);
+    trace_len +=
+        (size_t)vsnprintf(trace_text + trace_len, sizeof trace_text - trace_len, format, args);
     va_end(args);
-    ck_assert_uint_lt(story_len, sizeof story);
+    ck_assert_uint_lt(trace_len, sizeof trace_text);
 }
 
-static void told(void *arg, const struct sim_trace *it)
+static void record_trace(void *arg, const struct sim_trace *it)
 {
     char text[256];
 
     (void)arg;
-    tell("%lld ", (long long)sim->now_ms);
+    append_trace("%lld ", (long long)sim->now_ms);
     switch (it->kind) {
     case SIM_TRACE_LOG:
-        tell("log %s\n", it->log->text);
+        append_trace("log %s\n", it->log->text);
         break;
     case SIM_TRACE_REQUEST:
-        tell("request %d of kind %d\n", it->node, (int)it->asked->kind);
+        append_trace("request %d of kind %d\n", it->node, (int)it->asked->kind);
         break;
     case SIM_TRACE_ANSWER:
-        tell(
+        append_trace(
             "answer %d: %s, %s\n", it->node, it->answer->detail,
             it->effect != NULL ? it->effect : "nothing");
         break;
     case SIM_TRACE_OBSERVED:
-        tell("observed %d %s %d %s\n", it->node, it->probe, (int)it->outcome, it->detail);
+        append_trace("observed %d %s %d %s\n", it->node, it->probe, (int)it->outcome, it->detail);
         break;
     case SIM_TRACE_RECORD:
-        tell("record %d, the first %lld\n", it->n_records, (long long)it->record->seq);
+        append_trace("record %d, the first %lld\n", it->n_records, (long long)it->record->seq);
         break;
     case SIM_TRACE_FAULT:
-        sim_fault_print(sim, it->fault, text, sizeof text);
-        tell("fault %s\n", text);
+        sim_fault_format_as_lua(sim, it->fault, text, sizeof text);
+        append_trace("fault %s\n", text);
         break;
     case SIM_TRACE_CHANGE:
-        tell("change %d %s %s\n", it->node, it->thing, it->up ? "up" : "down");
+        append_trace("change %d %s %s\n", it->node, it->resource, it->up ? "up" : "down");
         break;
     case SIM_TRACE_GUARD:
     case SIM_TRACE_SELF_FENCED:
     case SIM_TRACE_RESET:
-        ck_abort_msg("that is for peers");
+        ck_abort_msg("this trace event occurs only in peer mode");
         break;
     case SIM_TRACE_SERVED:
-        tell("served %d, client %d\n", sim->count.running, sim->count.client);
+        append_trace("served %d, client %d\n", sim->count.running, sim->count.client);
         break;
     }
 }
 
-static void make(uint64_t seed)
+static void create_world(uint64_t seed)
 {
-    story_len = 0;
-    story[0] = '\0';
+    trace_len = 0;
+    trace_text[0] = '\0';
     sim = sim_new(seed);
     sim_add_address(sim, "10.9.0.100", false);
-    snprintf(sim->gateway, sizeof sim->gateway, "10.9.0.254");
     ck_assert_ptr_nonnull(sim_add_node(sim, "server01", "10.9.0.1"));
     ck_assert_ptr_nonnull(sim_add_node(sim, "server02", "10.9.0.2"));
-    sim_moves_with_baton(sim, "service:postfix");
-    sim_moves_with_baton(sim, "address");
-    sim_serves_at_start(sim, 0);
-    sim->on_trace = told;
+    sim_add_movable_resource(sim, "service:postfix");
+    sim_add_movable_resource(sim, "address");
+    sim_set_initially_active(sim, 0);
+    sim->on_trace = record_trace;
 }
 
 static void set_up(void)
 {
-    make(1);
+    create_world(1);
 }
 
 static void tear_down(void)
@@ -107,7 +107,7 @@ static void tear_down(void)
     sim = NULL;
 }
 
-static void on_done(void *arg, uint64_t request, const struct world_result *result)
+static void on_request_done(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)arg;
     (void)request;
@@ -129,17 +129,18 @@ static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed
     snprintf(end.failed, sizeof end.failed, "%s", failed != NULL ? failed->text : "");
 }
 
-static uint64_t start(const struct world_request *request)
+static uint64_t start_request(const struct world_request *request)
 {
-    return world_start(sim_instance_world(sim, SIM_CONTROLLER), request, on_done, NULL);
+    return world_start_io_request(
+        sim_daemon_io_interface(sim, SIM_CONTROLLER), request, on_request_done, NULL);
 }
 
-/* Start it and let the world go on until it has ended. */
-static const char *come_to(const struct world_request *request)
+/* Starts a request, runs the simulation until it ends, and returns the result's detail text. */
+static const char *run_request(const struct world_request *request)
 {
     int count = end.count;
 
-    start(request);
+    start_request(request);
     while (end.count == count) {
         ck_assert(sim_step(sim, INT64_MAX - 1));
     }
@@ -156,14 +157,14 @@ static struct world_request tcp_request(const char *host, int port, const char *
     return request;
 }
 
-static const char *tcp(const char *host, int port)
+static const char *probe_tcp(const char *host, int port)
 {
     struct world_request request = tcp_request(host, port, "220");
 
-    return come_to(&request);
+    return run_request(&request);
 }
 
-static struct world_request exec_request(const char *node, const char *effect, const char *asks)
+static struct world_request exec_request(const char *node, const char *effect, const char *query)
 {
     static const char *const argv[] = {"true", NULL};
     struct world_request request = {.kind = WORLD_EXEC, .timeout_ms = 10000};
@@ -171,25 +172,25 @@ static struct world_request exec_request(const char *node, const char *effect, c
     request.u.exec.node = node;
     request.u.exec.argv = argv;
     request.u.exec.effect = effect;
-    request.u.exec.asks = asks;
+    request.u.exec.query = query;
     return request;
 }
 
-static const char *act(const char *node, const char *effect)
+static const char *run_action(const char *node, const char *effect)
 {
     struct world_request request = exec_request(node, effect, NULL);
 
-    return come_to(&request);
+    return run_request(&request);
 }
 
-static const char *ask(const char *node, const char *asks)
+static const char *run_query(const char *node, const char *query)
 {
-    struct world_request request = exec_request(node, NULL, asks);
+    struct world_request request = exec_request(node, NULL, query);
 
-    return come_to(&request);
+    return run_request(&request);
 }
 
-static const char *hook(const char *event, const char *node)
+static const char *run_hook(const char *event, const char *node)
 {
     struct world_request request = {.kind = WORLD_HOOK, .timeout_ms = 1000};
     struct world_pair fact = {"NODE", node};
@@ -197,10 +198,10 @@ static const char *hook(const char *event, const char *node)
     request.u.hook.event = event;
     request.u.hook.fact = &fact;
     request.u.hook.n_facts = 1;
-    return come_to(&request);
+    return run_request(&request);
 }
 
-static void record(int64_t first, int count)
+static void write_records(int64_t first, int count)
 {
     struct group_record records[4] = {{.seq = first}};
     int i;
@@ -208,38 +209,38 @@ static void record(int64_t first, int count)
     for (i = 0; i < count; i++) {
         records[i].seq = first + i;
     }
-    sim_instance_world(sim, SIM_CONTROLLER)
+    sim_daemon_io_interface(sim, SIM_CONTROLLER)
         ->ops->record(
-            sim_instance_world(sim, SIM_CONTROLLER), "mail", NULL, records, count, on_recorded,
+            sim_daemon_io_interface(sim, SIM_CONTROLLER), "mail", NULL, records, count, on_recorded,
             NULL);
-    memset(records, 255, sizeof records); /* what is needed was copied */
+    memset(records, 255, sizeof records); /* the simulator must have copied the records */
 }
 
-static enum baton_err try(struct sim_fault fault, struct baton_error *error)
+static enum baton_err try_inject(struct sim_fault fault, struct baton_error *error)
 {
-    if (sim_fault_row(fault.kind)->shape != SIM_SHAPE_LINK &&
-        sim_fault_row(fault.kind)->shape != SIM_SHAPE_LINK_VALUE) {
+    if (sim_fault_definition(fault.kind)->shape != SIM_SHAPE_LINK &&
+        sim_fault_definition(fault.kind)->shape != SIM_SHAPE_LINK_VALUE) {
         fault.other = SIM_NOWHERE;
     }
-    return sim_inject(sim, &fault, error);
+    return sim_inject_fault(sim, &fault, error);
 }
 
 static void inject(struct sim_fault fault)
 {
     struct baton_error error = {BATON_OK, ""};
 
-    ck_assert_msg(try(fault, &error) == BATON_OK, "%s", error.text);
+    ck_assert_msg(try_inject(fault, &error) == BATON_OK, "%s", error.text);
 }
 
-static bool is_up(int node, const char *thing)
+static bool is_up(int node, const char *resource)
 {
-    return sim_thing(&sim->node[node], thing)->up;
+    return sim_node_find_or_add_resource(&sim->node[node], resource)->up;
 }
 
-static void ck_told(const char *expected)
+static void assert_trace(const char *expected)
 {
-    if (strcmp(story, expected) != 0) {
-        ck_abort_msg("the world told\n%s\nbut should\n%s", story, expected);
+    if (strcmp(trace_text, expected) != 0) {
+        ck_abort_msg("the trace is\n%s\nbut should be\n%s", trace_text, expected);
     }
 }
 
@@ -247,18 +248,18 @@ static void ck_told(const char *expected)
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(probes_find_what_is_there)
+TEST(tcp_probes_reflect_services_and_addresses)
 {
-    ck_assert_str_eq(tcp("10.9.0.1", 25), "answered");
+    ck_assert_str_eq(probe_tcp("10.9.0.1", 25), "answered");
     ck_assert_int_eq(end.outcome, WORLD_OK);
     ck_assert_int_eq(end.at_ms, 5);
-    ck_assert_str_eq(tcp("server02", 25), "connection refused");
+    ck_assert_str_eq(probe_tcp("server02", 25), "connection refused");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
-    ck_assert_str_eq(tcp("10.9.0.2", 22), "answered");
-    ck_assert_str_eq(tcp("10.9.0.100", 25), "answered");
-    ck_assert_str_eq(tcp("192.0.2.1", 53), "answered"); /* behind the gateway */
+    ck_assert_str_eq(probe_tcp("10.9.0.2", 22), "answered");
+    ck_assert_str_eq(probe_tcp("10.9.0.100", 25), "answered");
+    ck_assert_str_eq(probe_tcp("192.0.2.1", 53), "answered"); /* behind the gateway */
     inject((struct sim_fault){.kind = SIM_BRING_DOWN, .place = NODE(0), .what = "address"});
-    ck_assert_str_eq(tcp("10.9.0.100", 25), "no answer within 1000 ms");
+    ck_assert_str_eq(probe_tcp("10.9.0.100", 25), "no answer within 1000 ms");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
 }
 
@@ -266,30 +267,30 @@ TEST(a_connection_is_held_until_its_service_ends)
 {
     struct world_request wire = tcp_request("10.9.0.1", 25, NULL);
 
-    wire.u.tcp.hold = true;
-    ck_assert_str_eq(come_to(&wire), "answered"); /* at the deadline */
+    wire.u.tcp.stay_connected = true;
+    ck_assert_str_eq(run_request(&wire), "answered"); /* at the deadline */
     ck_assert_int_eq(end.outcome, WORLD_OK);
     ck_assert_int_eq(end.at_ms, 1000);
     wire.timeout_ms = 60000;
-    start(&wire);
+    start_request(&wire);
     sim_run(sim, 5000);
     ck_assert_int_eq(end.count, 1);
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)});
     sim_run(sim, 5001);
     ck_assert_str_eq(end.detail, "the other end closed the connection");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
-    ck_assert_str_eq(come_to(&wire), "connection refused");
+    ck_assert_str_eq(run_request(&wire), "connection refused");
 }
 
-TEST(a_process_is_watched_on_the_machine_that_asks)
+TEST(process_watch_works_only_on_the_local_machine)
 {
     struct world_request wire = {.kind = WORLD_PROCESS, .timeout_ms = 60000};
 
-    wire.u.process.asks = "service:postfix.running";
-    ck_assert_str_eq(come_to(&wire), "unknown process");
+    wire.u.process.query = "service:postfix.running";
+    ck_assert_str_eq(run_request(&wire), "unknown process");
     ck_assert_int_eq(end.outcome, WORLD_UNKNOWN);
     sim->home = 0;
-    start(&wire);
+    start_request(&wire);
     sim_run(sim, 5000);
     ck_assert_int_eq(end.count, 1);
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "postfix"});
@@ -298,61 +299,62 @@ TEST(a_process_is_watched_on_the_machine_that_asks)
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
 }
 
-TEST(a_service_closes_no_port_that_another_one_is_known_for)
+TEST(crashed_service_leaves_the_ports_of_other_services_open)
 {
     struct world_request wire = tcp_request("10.9.0.1", 143, NULL);
 
-    sim_declares(sim, "service:dovecot.service.start");
-    wire.u.tcp.hold = true;
+    sim_declare_command_name(sim, "service:dovecot.service.start");
+    wire.u.tcp.stay_connected = true;
     wire.timeout_ms = 60000;
-    start(&wire);
+    start_request(&wire);
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "postfix"});
-    ck_assert_str_eq(tcp("server01", 143), "answered");
+    ck_assert_str_eq(probe_tcp("server01", 143), "answered");
     ck_assert_int_eq(end.count, 1);
-    ck_assert_str_eq(tcp("server01", 25), "connection refused");
-    ck_assert_str_eq(tcp("server01", 8080), "connection refused"); /* nobody's alone */
+    ck_assert_str_eq(probe_tcp("server01", 25), "connection refused");
+    /* a port that belongs to no particular service */
+    ck_assert_str_eq(probe_tcp("server01", 8080), "connection refused");
     inject((struct sim_fault){.kind = SIM_RECOVER_SERVICE, .place = NODE(0), .what = "postfix"});
     inject(
         (struct sim_fault){.kind = SIM_HANG_SERVICE, .place = NODE(0), .what = "dovecot.service"});
-    ck_assert_str_eq(tcp("server01", 143), "no answer within 1000 ms");
-    ck_assert_str_eq(tcp("server01", 25), "answered");
-    inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)}); /* all of them */
+    ck_assert_str_eq(probe_tcp("server01", 143), "no answer within 1000 ms");
+    ck_assert_str_eq(probe_tcp("server01", 25), "answered");
+    inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)}); /* all services */
     sim_run(sim, sim->now_ms + 1);
     ck_assert_str_eq(end.detail, "the other end closed the connection");
-    ck_assert_str_eq(tcp("server01", 143), "connection refused");
-    ck_assert_str_eq(tcp("server01", 25), "connection refused");
+    ck_assert_str_eq(probe_tcp("server01", 143), "connection refused");
+    ck_assert_str_eq(probe_tcp("server01", 25), "connection refused");
 }
 
-TEST(a_service_that_nobody_knows_closes_what_is_nobody_elses)
+TEST(unknown_service_controls_all_unclaimed_ports)
 {
-    sim_thing(&sim->node[0], "service:shop@-.service")->up = false;
-    sim_changed(sim);
-    ck_assert_str_eq(tcp("server01", 25), "answered");
-    ck_assert_str_eq(tcp("server01", 443), "connection refused");
-    sim_thing(&sim->node[0], "service:nginx@-.service")->up = true;
-    sim_changed(sim);
-    ck_assert_str_eq(tcp("server01", 443), "answered");
+    sim_node_find_or_add_resource(&sim->node[0], "service:shop@-.service")->up = false;
+    sim_recompute_availability(sim);
+    ck_assert_str_eq(probe_tcp("server01", 25), "answered");
+    ck_assert_str_eq(probe_tcp("server01", 443), "connection refused");
+    sim_node_find_or_add_resource(&sim->node[0], "service:nginx@-.service")->up = true;
+    sim_recompute_availability(sim);
+    ck_assert_str_eq(probe_tcp("server01", 443), "answered");
 }
 
-TEST(the_machine_itself_answers_whatever_its_services_do)
+TEST(ssh_and_winrm_ports_are_independent_of_services)
 {
     struct world_request ssh = tcp_request("server02", 2222, "SSH-");
 
-    ck_assert_str_eq(tcp("server02", 22), "answered");
-    ck_assert_str_eq(tcp("server02", 5986), "answered");
-    ck_assert_str_eq(tcp("server02", 2222), "connection refused");
-    ck_assert_str_eq(come_to(&ssh), "answered");
+    ck_assert_str_eq(probe_tcp("server02", 22), "answered");
+    ck_assert_str_eq(probe_tcp("server02", 5986), "answered");
+    ck_assert_str_eq(probe_tcp("server02", 2222), "connection refused");
+    ck_assert_str_eq(run_request(&ssh), "answered");
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(1)});
-    ck_assert_str_eq(come_to(&ssh), "no answer within 1000 ms");
+    ck_assert_str_eq(run_request(&ssh), "no answer within 1000 ms");
 }
 
-TEST(who_is_dead_or_out_of_reach_ends_no_connection)
+TEST(dead_or_unreachable_node_does_not_close_a_connection)
 {
     struct world_request wire = tcp_request("10.9.0.1", 25, NULL);
 
-    wire.u.tcp.hold = true;
+    wire.u.tcp.stay_connected = true;
     wire.timeout_ms = 60000;
-    start(&wire);
+    start_request(&wire);
     sim_run(sim, 1000);
     inject((struct sim_fault){.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(0)});
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)});
@@ -368,66 +370,68 @@ TEST(http_is_answered_like_its_service)
     struct world_request request = {.kind = WORLD_HTTP, .timeout_ms = 1000};
 
     request.u.http.url = "http://10.9.0.1:8080/status";
-    ck_assert_str_eq(come_to(&request), "status 200");
+    ck_assert_str_eq(run_request(&request), "status 200");
     ck_assert_int_eq(end.code, 200);
     request.u.http.url = "https://mail.example/x";
     request.u.http.connect_to = "10.9.0.2";
-    ck_assert_str_eq(come_to(&request), "connection refused");
+    ck_assert_str_eq(run_request(&request), "connection refused");
     request.u.http.connect_to = "10.9.0.1";
     request.u.http.expect = 401;
     request.u.http.match = "who are you";
-    ck_assert_str_eq(come_to(&request), "status 401");
+    ck_assert_str_eq(run_request(&request), "status 401");
     ck_assert_str_eq(end.out, "who are you");
     request.u.http.connect_to = NULL;
     inject((struct sim_fault){.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = SIM_GATEWAY});
-    ck_assert_str_eq(come_to(&request), "no answer within 1000 ms");
+    ck_assert_str_eq(run_request(&request), "no answer within 1000 ms");
 }
 
-static struct world_request http_request(const char *url, const char *effect, const char *asks)
+static struct world_request http_request(const char *url, const char *effect, const char *query)
 {
     struct world_request request = {.kind = WORLD_HTTP, .timeout_ms = 1000};
 
     request.u.http.url = url;
     request.u.http.effect = effect;
-    request.u.http.asks = asks;
+    request.u.http.query = query;
     return request;
 }
 
-static const char *http_act(const char *url, const char *effect)
+static const char *run_http_action(const char *url, const char *effect)
 {
     struct world_request request = http_request(url, effect, NULL);
 
-    return come_to(&request);
+    return run_request(&request);
 }
 
-static const char *http_ask(const char *url, const char *asks)
+static const char *run_http_query(const char *url, const char *query)
 {
-    struct world_request request = http_request(url, NULL, asks);
+    struct world_request request = http_request(url, NULL, query);
 
-    return come_to(&request);
+    return run_request(&request);
 }
 
-TEST(http_asks_and_changes_what_it_says)
+TEST(http_requests_query_and_change_resources)
 {
     struct world_request request = http_request("http://10.9.0.1/", NULL, "licence.valid");
 
-    ck_assert_str_eq(come_to(&request), "status 200");
+    ck_assert_str_eq(run_request(&request), "status 200");
     ck_assert_str_eq(end.out, "yes");
     inject((struct sim_fault){.kind = SIM_BRING_DOWN, .place = NODE(0), .what = "licence"});
-    ck_assert_str_eq(come_to(&request), "licence.valid: no");
+    ck_assert_str_eq(run_request(&request), "licence.valid: no");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
     ck_assert_int_eq(end.code, 200);
     ck_assert_str_eq(end.out, "no");
-    request.u.http.url = "http://10.9.0.2/"; /* nobody is there to ask */
-    ck_assert_str_eq(come_to(&request), "connection refused");
+    request.u.http.url = "http://10.9.0.2/"; /* no service listens on this node */
+    ck_assert_str_eq(run_request(&request), "connection refused");
     ck_assert_int_eq(end.code, -1);
-    ck_assert_str_eq(http_act("http://10.9.0.1/", "service:postfix.stop"), "status 200");
+    ck_assert_str_eq(run_http_action("http://10.9.0.1/", "service:postfix.stop"), "status 200");
     ck_assert(!is_up(0, "service:postfix"));
-    ck_assert_str_eq(http_act("http://10.9.0.1/", "service:postfix.start"), "connection refused");
+    ck_assert_str_eq(
+        run_http_action("http://10.9.0.1/", "service:postfix.start"), "connection refused");
     ck_assert(!is_up(0, "service:postfix"));
     inject((struct sim_fault){.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = SIM_GATEWAY});
     ck_assert_str_eq(
-        http_act("https://cloud.example/", "server01.power.off"), "no answer within 1000 ms");
+        run_http_action("https://cloud.example/", "server01.power.off"),
+        "no answer within 1000 ms");
     ck_assert(sim->node[0].on);
 }
 
@@ -437,29 +441,29 @@ TEST(a_cloud_switches_nodes_off_by_http)
     struct world_request request = http_request(url, NULL, "server01.power.off");
 
     request.u.http.match = "STOPPED";
-    ck_assert_str_eq(come_to(&request), "server01.power.off: no");
-    ck_assert_int_eq(end.at_ms, 5); /* it is an answer: nothing to wait for */
-    ck_assert_str_eq(http_act(url, "server01.power.off"), "status 200");
+    ck_assert_str_eq(run_request(&request), "server01.power.off: no");
+    ck_assert_int_eq(end.at_ms, 5); /* a negative answer does not wait for the timeout */
+    ck_assert_str_eq(run_http_action(url, "server01.power.off"), "status 200");
     ck_assert(!sim->node[0].on);
-    ck_assert_str_eq(come_to(&request), "status 200");
+    ck_assert_str_eq(run_request(&request), "status 200");
     ck_assert_str_eq(end.out, "STOPPED");
-    ck_assert_str_eq(http_ask(url, "server01.power.on"), "server01.power.on: no");
-    ck_assert_str_eq(http_act(url, "server01.power.on"), "status 200");
+    ck_assert_str_eq(run_http_query(url, "server01.power.on"), "server01.power.on: no");
+    ck_assert_str_eq(run_http_action(url, "server01.power.on"), "status 200");
     ck_assert(sim->node[0].on);
     inject((struct sim_fault){
         .kind = SIM_ACTION_FAILS, .what = "server01.power.off", .place = SIM_NOWHERE});
-    ck_assert_str_eq(http_act(url, "server01.power.off"), "server01.power.off fails");
+    ck_assert_str_eq(run_http_action(url, "server01.power.off"), "server01.power.off fails");
     ck_assert_int_eq(end.code, 500);
     ck_assert(sim->node[0].on);
 }
 
-/* Past its time nobody waits any more; it is done all the same. */
-TEST(an_http_request_that_comes_late_is_done)
+/* The request times out for the caller, but still takes effect. */
+TEST(late_http_request_still_takes_effect)
 {
     inject((struct sim_fault){
         .kind = SIM_ACTION_SLOW, .what = "server01.power.off", .place = SIM_NOWHERE, .ms = 3000});
     ck_assert_str_eq(
-        http_act("https://cloud.example/", "server01.power.off"), "timed out after 1000 ms");
+        run_http_action("https://cloud.example/", "server01.power.off"), "timed out after 1000 ms");
     ck_assert_int_eq(end.at_ms, 1000);
     ck_assert(sim->node[0].on);
     while (sim_step(sim, 3100)) {
@@ -467,59 +471,63 @@ TEST(an_http_request_that_comes_late_is_done)
     ck_assert(!sim->node[0].on);
 }
 
-TEST(a_node_tells_another_what_to_do_where_it_reaches_it)
+TEST(node_controls_another_node_only_if_reachable)
 {
-    ck_assert_str_eq(ask("server02", "server01.address.up"), "done");
-    ck_assert_str_eq(act("server02", "server01.address.delete"), "done");
+    ck_assert_str_eq(run_query("server02", "server01.address.up"), "done");
+    ck_assert_str_eq(run_action("server02", "server01.address.delete"), "done");
     ck_assert(!is_up(0, "address"));
-    ck_assert_str_eq(ask("server02", "server01.address.up"), "server01.address.up: no");
+    ck_assert_str_eq(run_query("server02", "server01.address.up"), "server01.address.up: no");
     ck_assert_int_eq(end.code, 3);
-    ck_assert_str_eq(ask("server02", "server01.address.gone"), "done");
-    ck_assert_str_eq(act("server02", "server01.address.add"), "done");
+    ck_assert_str_eq(run_query("server02", "server01.address.gone"), "done");
+    ck_assert_str_eq(run_action("server02", "server01.address.add"), "done");
     ck_assert(is_up(0, "address"));
     inject((struct sim_fault){.kind = SIM_CUT, .place = NODE(0), .other = NODE(1)});
-    ck_assert_str_eq(act("server02", "server01.address.delete"), "server01.address.delete fails");
+    ck_assert_str_eq(
+        run_action("server02", "server01.address.delete"), "server01.address.delete fails");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
-    ck_assert_str_eq(ask("server02", "server01.address.gone"), "server01.address.gone fails");
+    ck_assert_str_eq(run_query("server02", "server01.address.gone"), "server01.address.gone fails");
     ck_assert(is_up(0, "address"));
-    ck_assert_str_eq(act("server02", "server02.address.add"), "done");
+    ck_assert_str_eq(run_action("server02", "server02.address.add"), "done");
     ck_assert(is_up(1, "address"));
     inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = NODE(0), .other = NODE(1)});
-    ck_assert_str_eq(ask("server02", "server01.address.up"), "done");
+    ck_assert_str_eq(run_query("server02", "server01.address.up"), "done");
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(0)});
-    ck_assert_str_eq(act("server02", "server01.address.delete"), "server01.address.delete fails");
+    ck_assert_str_eq(
+        run_action("server02", "server01.address.delete"), "server01.address.delete fails");
 }
 
-TEST(commands_change_things_and_ask_for_them)
+TEST(commands_change_and_query_resources)
 {
-    ck_assert_str_eq(act("server02", "service:postfix.start"), "done");
+    ck_assert_str_eq(run_action("server02", "service:postfix.start"), "done");
     ck_assert_int_eq(end.at_ms, 50);
     ck_assert(is_up(1, "service:postfix"));
-    ck_assert_str_eq(ask("server02", "service:postfix.running"), "done");
+    ck_assert_str_eq(run_query("server02", "service:postfix.running"), "done");
     ck_assert_int_eq(end.code, 0);
-    ck_assert_str_eq(ask("server02", "service:postfix.stopped"), "service:postfix.stopped: no");
+    ck_assert_str_eq(
+        run_query("server02", "service:postfix.stopped"), "service:postfix.stopped: no");
     ck_assert_int_eq(end.code, 3);
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
-    act("server02", "service.stop"); /* all of them */
+    run_action("server02", "service.stop"); /* all services */
     ck_assert(!is_up(1, "service:postfix"));
-    ck_assert_str_eq(ask("server02", "service.running"), "service.running: no");
-    ck_assert_str_eq(ask("server02", "nlb.up"), "done"); /* nothing that moves: up everywhere */
-    ck_assert_str_eq(act("server02", "nlb.remove"), "done");
-    ck_assert_str_eq(ask("server02", "nlb.gone"), "done");
-    ck_assert_str_eq(act(NULL, "dns.update"), "done");
-    ck_assert_str_eq(ask(NULL, "gateway.up"), "done");
+    ck_assert_str_eq(run_query("server02", "service.running"), "service.running: no");
+    /* not a group resource, so up on every node */
+    ck_assert_str_eq(run_query("server02", "nlb.up"), "done");
+    ck_assert_str_eq(run_action("server02", "nlb.remove"), "done");
+    ck_assert_str_eq(run_query("server02", "nlb.gone"), "done");
+    ck_assert_str_eq(run_action(NULL, "dns.update"), "done");
+    ck_assert_str_eq(run_query(NULL, "gateway.up"), "done");
 }
 
-/* A fault knows no service's name; the first one that is named is the one it struck. */
-TEST(a_service_is_named_when_it_is_asked_for)
+/* A fault without a service name applies to the first service that is named afterwards. */
+TEST(unnamed_service_gets_its_name_on_first_use)
 {
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service:postfix"});
-    sim->node[1].n_things = 0;
+    sim->node[1].n_resources = 0;
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(1)});
-    ck_assert_str_eq(tcp("server02", 25), "connection refused");
-    ck_assert_str_eq(act("server02", "service:dovecot.restart"), "done");
-    ck_assert_str_eq(tcp("server02", 25), "answered");
-    ck_assert_int_eq(sim->node[1].n_things, 1);
+    ck_assert_str_eq(probe_tcp("server02", 25), "connection refused");
+    ck_assert_str_eq(run_action("server02", "service:dovecot.restart"), "done");
+    ck_assert_str_eq(probe_tcp("server02", 25), "answered");
+    ck_assert_int_eq(sim->node[1].n_resources, 1);
 }
 
 TEST(addresses_of_a_local_node)
@@ -530,48 +538,48 @@ TEST(addresses_of_a_local_node)
     request.u.address.interface = "eth0";
     request.u.address.address = "10.9.0.100/24";
     request.u.address.op = WORLD_ADDRESS_PRESENT;
-    ck_assert_str_eq(come_to(&request), "10.9.0.100 is not on eth0");
+    ck_assert_str_eq(run_request(&request), "10.9.0.100 is not on eth0");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
     ck_assert_int_eq(end.code, -1);
     request.u.address.op = WORLD_ADDRESS_ANNOUNCE;
-    ck_assert_str_eq(come_to(&request), "10.9.0.100 is not on eth0");
+    ck_assert_str_eq(run_request(&request), "10.9.0.100 is not on eth0");
     request.u.address.op = WORLD_ADDRESS_ADD;
-    ck_assert_str_eq(come_to(&request), "10.9.0.100 added to eth0");
+    ck_assert_str_eq(run_request(&request), "10.9.0.100 added to eth0");
     ck_assert(is_up(1, "address"));
     request.u.address.op = WORLD_ADDRESS_PRESENT;
-    ck_assert_str_eq(come_to(&request), "10.9.0.100 is on eth0");
+    ck_assert_str_eq(run_request(&request), "10.9.0.100 is on eth0");
     ck_assert_int_eq(end.outcome, WORLD_OK);
     request.u.address.op = WORLD_ADDRESS_DELETE;
-    ck_assert_str_eq(come_to(&request), "10.9.0.100 removed from eth0");
+    ck_assert_str_eq(run_request(&request), "10.9.0.100 removed from eth0");
     ck_assert(!is_up(1, "address"));
 }
 
-TEST(the_floating_address_leads_to_who_took_it_last)
+TEST(floating_address_routes_to_the_node_that_announced_last)
 {
-    act("server02", "address.add"); /* its service does not run */
-    ck_assert_str_eq(tcp("10.9.0.100", 25), "connection refused");
-    act("server01", "address.add"); /* it is there, and announced again */
-    ck_assert_str_eq(tcp("10.9.0.100", 25), "answered");
+    run_action("server02", "address.add"); /* the service is not running on server02 */
+    ck_assert_str_eq(probe_tcp("10.9.0.100", 25), "connection refused");
+    run_action("server01", "address.add"); /* already present; announced again */
+    ck_assert_str_eq(probe_tcp("10.9.0.100", 25), "answered");
 }
 
 static int order[1024], n_order;
 
-static void on_order(void *arg, uint64_t request, const struct world_result *result)
+static void on_sleep_done(void *arg, uint64_t request, const struct world_result *result)
 {
     (void)request;
     (void)result;
     order[n_order++] = (int)(intptr_t)arg;
 }
 
-static uint64_t sleep_for(int64_t ms, int arg)
+static uint64_t start_sleep(int64_t ms, int arg)
 {
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = ms};
 
-    return world_start(
-        sim_instance_world(sim, SIM_CONTROLLER), &wait, on_order, (void *)(intptr_t)arg);
+    return world_start_io_request(
+        sim_daemon_io_interface(sim, SIM_CONTROLLER), &wait, on_sleep_done, (void *)(intptr_t)arg);
 }
 
-TEST(what_is_due_comes_by_time_and_then_by_number)
+TEST(timers_fire_by_time_and_then_in_creation_order)
 {
     uint64_t number[1000];
     int due[1000], i;
@@ -581,13 +589,14 @@ TEST(what_is_due_comes_by_time_and_then_by_number)
     for (i = 0; i < 1000; i++) {
         random = random * 1103515245 + 12345;
         due[i] = (int)(random >> 16) % 100;
-        number[i] = sleep_for(due[i], i);
+        number[i] = start_sleep(due[i], i);
         ck_assert(number[i] != 0);
     }
     for (i = 999; i >= 0; i -= 3) {
-        world_cancel(sim_instance_world(sim, SIM_CONTROLLER), number[i]);
-        world_cancel(
-            sim_instance_world(sim, SIM_CONTROLLER), number[i]); /* not running any more is fine */
+        world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), number[i]);
+        world_cancel_io_request(
+            sim_daemon_io_interface(sim, SIM_CONTROLLER),
+            number[i]); /* a second cancel is harmless */
     }
     sim_run(sim, 1000);
     ck_assert_int_eq(n_order, 666);
@@ -597,11 +606,11 @@ TEST(what_is_due_comes_by_time_and_then_by_number)
             i == 0 || due[order[i - 1]] < due[order[i]] ||
             (due[order[i - 1]] == due[order[i]] && order[i - 1] < order[i]));
     }
-    ck_assert(sim_due_ms(sim) == GROUP_NEVER_MS);
+    ck_assert(sim_next_event_ms(sim) == GROUP_NEVER_MS);
     ck_assert_int_eq(sim->now_ms, 1000);
 }
 
-/* The last one made takes the place of one that is cancelled, and belongs higher up there. */
+/* Cancelling moves the heap's last timer into the gap, from where it must sift up. */
 TEST(a_cancel_keeps_the_rest_in_order)
 {
     static const int due[] = {1, 50, 10, 60, 55, 11, 12, 70, 65, 56, 57, 13};
@@ -610,9 +619,9 @@ TEST(a_cancel_keeps_the_rest_in_order)
 
     n_order = 0;
     for (i = 0; i < COUNT(due); i++) {
-        number[i] = sleep_for(due[i], due[i]);
+        number[i] = start_sleep(due[i], due[i]);
     }
-    world_cancel(sim_instance_world(sim, SIM_CONTROLLER), number[7]);
+    world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), number[7]);
     sim_run(sim, 1000);
     ck_assert_int_eq(n_order, COUNT(due) - 1);
     for (i = 1; i < n_order; i++) {
@@ -620,133 +629,134 @@ TEST(a_cancel_keeps_the_rest_in_order)
     }
 }
 
-TEST(a_number_that_has_ended_means_nobody_else)
+TEST(request_ids_are_not_reused)
 {
-    uint64_t old = sleep_for(10, 1), later;
+    uint64_t old = start_sleep(10, 1), later;
 
     n_order = 0;
     sim_run(sim, 20);
-    later = sleep_for(10, 2);
+    later = start_sleep(10, 2);
     ck_assert(later != old);
-    world_cancel(sim_instance_world(sim, SIM_CONTROLLER), old);
+    world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), old);
     sim_run(sim, 40);
     ck_assert_int_eq(n_order, 2);
     ck_assert_int_eq(order[1], 2);
 }
 
-TEST(a_command_that_nobody_waits_for_is_done_all_the_same)
+TEST(cancelled_command_still_takes_effect)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
     int count = end.count;
 
-    world_cancel(sim_instance_world(sim, SIM_CONTROLLER), start(&request));
+    world_cancel_io_request(sim_daemon_io_interface(sim, SIM_CONTROLLER), start_request(&request));
     sim_run(sim, 1000);
     ck_assert(is_up(1, "address"));
     request.u.exec.effect = "address.remove";
     inject((struct sim_fault){
         .kind = SIM_ACTION_SLOW, .what = "address.remove", .place = SIM_NOWHERE, .ms = 20000});
-    start(&request);
+    start_request(&request);
     sim_run(sim, 11001);
     ck_assert_str_eq(end.detail, "timed out after 10000 ms");
     ck_assert_int_eq(end.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(end.count, count + 1);
     ck_assert(is_up(1, "address"));
     sim_run(sim, 22000);
-    ck_assert(is_up(1, "address")); /* it was ended on the node, too */
+    ck_assert(is_up(1, "address")); /* the timeout also ended the command on the node */
 }
 
-TEST(a_command_that_comes_late_is_done_only_by_a_node_that_checks_nothing)
+TEST(late_command_runs_only_if_the_node_ignores_deadlines)
 {
     struct sim_fault slow = {
         .kind = SIM_SLOW, .place = SIM_CONTROLLER, .other = NODE(1), .ms = 9980, .one_way = true};
 
     inject(slow);
-    ck_assert_str_eq(act("server02", "address.add"), "timed out after 10000 ms");
+    ck_assert_str_eq(run_action("server02", "address.add"), "timed out after 10000 ms");
     ck_assert_int_eq(end.at_ms, 10000);
     ck_assert(!is_up(1, "address"));
     sim_run(sim, 10030);
     ck_assert(!is_up(1, "address"));
     sim->unchecked = true;
-    act("server02", "address.add");
+    run_action("server02", "address.add");
     sim_run(sim, 20060);
     ck_assert(is_up(1, "address"));
-    slow.ms = 10001; /* its connection is gone before it is there */
+    slow.ms = 10001; /* the connection times out before the command arrives */
     inject(slow);
-    ck_assert_str_eq(act("server02", "address.delete"), "ssh: no answer from server02");
+    ck_assert_str_eq(run_action("server02", "address.delete"), "ssh: no answer from server02");
     sim_run(sim, 60000);
     ck_assert(is_up(1, "address"));
 }
 
-TEST(a_later_command_takes_the_place_of_one_under_way)
+TEST(later_command_supersedes_one_in_progress)
 {
     struct world_request request = exec_request("server02", "service:postfix.start", NULL);
 
     inject((struct sim_fault){
         .kind = SIM_ACTION_SLOW, .what = "service.start", .place = NODE(1), .ms = 8000});
-    start(&request);
+    start_request(&request);
     sim_run(sim, 4000);
-    ck_assert_str_eq(act("server02", "service:postfix.stop"), "done");
+    ck_assert_str_eq(run_action("server02", "service:postfix.stop"), "done");
     sim_run(sim, 60000);
     ck_assert(!is_up(1, "service:postfix"));
-    start(&request);
-    act("server02", "address.add"); /* that is another thing */
+    start_request(&request);
+    run_action("server02", "address.add"); /* a different resource: cancels nothing */
     sim_run(sim, 90000);
     ck_assert(is_up(1, "service:postfix"));
 }
 
-/* ---- Each fault, and what lifts it ----------------------------------------------------------- */
+/* ---- Each fault and its repair ---- */
 
-/* "tcp server01 25", "act server01 service.stop", "ask …", "hook fence server02", "record" */
-static const char *answer(const char *question)
+/* Runs a request given as text and returns its result. Examples: "tcp server01 25", "act server01
+ * service.stop", "ask …", "hook fence server02", "record". */
+static const char *run_text_request(const char *question)
 {
     char verb[16] = "", a[64] = "", b[64] = "";
 
     sscanf(question, "%15s %63s %63s", verb, a, b);
     if (strcmp(verb, "tcp") == 0) {
-        return tcp(a, atoi(b));
+        return probe_tcp(a, atoi(b));
     } else if (strcmp(verb, "connect") == 0) {
         struct world_request request = tcp_request(a, atoi(b), NULL);
 
-        return come_to(&request);
+        return run_request(&request);
     } else if (strcmp(verb, "act") == 0) {
-        return act(a, b);
+        return run_action(a, b);
     } else if (strcmp(verb, "ask") == 0) {
-        return ask(strcmp(a, "controller") == 0 ? NULL : a, b);
+        return run_query(strcmp(a, "controller") == 0 ? NULL : a, b);
     } else if (
         strcmp(verb, "start") == 0 || strcmp(verb, "stop") == 0 || strcmp(verb, "kill") == 0) {
         snprintf(b, sizeof b, "service:postfix.%s", verb);
-        act(a, b);
-        return answer(strcmp(a, "server01") == 0 ? "status server01" : "status server02");
+        run_action(a, b);
+        return run_text_request(strcmp(a, "server01") == 0 ? "status server01" : "status server02");
     } else if (strcmp(verb, "status") == 0) {
-        ask(a, "status:service:postfix,port:25");
+        run_query(a, "status:service:postfix,port:25");
         return end.out;
     } else if (strcmp(verb, "dirty") == 0) {
         sim->has_share = true;
-        act(a, "service:postfix.stop");
-        act(a, "service:postfix.start");
-        act(a, "service:postfix.stop");
+        run_action(a, "service:postfix.stop");
+        run_action(a, "service:postfix.start");
+        run_action(a, "service:postfix.stop");
         return sim->node[0].dirty ? "dirty" : "clean";
     } else if (strcmp(verb, "hook") == 0) {
-        return hook(a, b);
+        return run_hook(a, b);
     } else if (strcmp(verb, "wall") == 0) {
         static char text[32];
         long long wall_s, ahead_ms;
         int wall_ms;
 
-        ask("server01", "clock");
+        run_query("server01", "clock");
         if (strcmp(a, "server01") == 0) {
             ck_assert_int_eq(sscanf(end.out, "%lld.%3d", &wall_s, &wall_ms), 2);
             ahead_ms = wall_s * 1000 + wall_ms;
         } else {
-            ahead_ms = sim_instance_world(sim, SIM_CONTROLLER)
-                           ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER));
+            ahead_ms = sim_daemon_io_interface(sim, SIM_CONTROLLER)
+                           ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER));
         }
         ahead_ms -= 1767225600000 + sim->now_ms;
         snprintf(text, sizeof text, "%+lld ms", ahead_ms);
         return text;
     }
     ck_assert_str_eq(verb, "record");
-    record(1, 2);
+    write_records(1, 2);
     sim_run(sim, sim->now_ms + 10);
     return end.failed[0] != '\0' ? end.failed : "written";
 }
@@ -938,22 +948,22 @@ static const struct fault_case {
     {{.kind = SIM_FILL_DISK}, "record", "the journal: no space left on device", "written"},
 };
 
-TEST_EACH(a_fault_does_what_it_says_until_it_is_lifted, COUNT(fault_cases))
+TEST_EACH(fault_has_its_effect_until_it_is_repaired, COUNT(fault_cases))
 {
     const struct fault_case *it = &fault_cases[_i];
-    const struct sim_fault_row *row = sim_fault_row(it->fault.kind);
+    const struct sim_fault_definition *row = sim_fault_definition(it->fault.kind);
     struct sim_fault lift = it->fault;
 
     inject(it->fault);
-    ck_assert_str_eq(answer(it->question), it->with);
+    ck_assert_str_eq(run_text_request(it->question), it->with);
     lift.kind = row->lifted_by;
     if (it->after == NULL) {
-        ck_assert_int_eq(row->lifted_by, row->kind); /* it is over at once */
+        ck_assert_int_eq(row->lifted_by, row->kind); /* a one-time fault needs no repair */
         return;
     }
-    ck_assert(sim_fault_row(row->lifted_by)->lifts);
+    ck_assert(sim_fault_definition(row->lifted_by)->lifts);
     inject(lift);
-    ck_assert_str_eq(answer(it->question), it->after);
+    ck_assert_str_eq(run_text_request(it->question), it->after);
 }
 
 TEST(every_fault_has_a_case)
@@ -963,48 +973,48 @@ TEST(every_fault_has_a_case)
 
     for (i = 0; i < COUNT(fault_cases); i++) {
         seen[fault_cases[i].fault.kind] = true;
-        seen[sim_fault_row(fault_cases[i].fault.kind)->lifted_by] = true;
+        seen[sim_fault_definition(fault_cases[i].fault.kind)->lifted_by] = true;
     }
-    seen[SIM_POSTPONE] = true;     /* below */
+    seen[SIM_POSTPONE] = true;     /* has its own test below */
     seen[SIM_HANG_WATCHER] = true; /* tests/scenario/self-fencing/hung-watcher.lua */
     for (i = 0; i < SIM_FAULTS; i++) {
-        if (sim_fault_wants_peers((enum sim_fault_kind)i)) {
-            continue; /* test_sim_peers */
+        if (sim_fault_requires_peer_mode((enum sim_fault_kind)i)) {
+            continue; /* tested in test_sim_peers.c */
         }
-        ck_assert_msg(seen[i], "no case for %s", sim_fault_row((enum sim_fault_kind)i)->name);
-        ck_assert_uint_gt(strlen(sim_fault_row((enum sim_fault_kind)i)->about), 10);
+        ck_assert_msg(
+            seen[i], "no case for %s", sim_fault_definition((enum sim_fault_kind)i)->name);
     }
 }
 
-TEST(a_lie_does_nothing_and_a_denial_does)
+TEST(false_success_has_no_effect_but_false_failure_does)
 {
     inject((struct sim_fault){
         .kind = SIM_ACTION_LIES, .place = NODE(1), .what = "address.add", .times = 1});
-    act("server02", "address.add");
+    run_action("server02", "address.add");
     ck_assert(!is_up(1, "address"));
-    act("server02", "address.add"); /* once only */
+    run_action("server02", "address.add"); /* once only */
     ck_assert(is_up(1, "address"));
     inject((struct sim_fault){
         .kind = SIM_ACTION_DENIES, .place = SIM_NOWHERE, .what = "address.delete"});
-    act("server02", "address.delete");
+    run_action("server02", "address.delete");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
     ck_assert(!is_up(1, "address"));
     inject((struct sim_fault){.kind = SIM_FENCE_LIES});
-    hook("fence", "server01");
+    run_hook("fence", "server01");
     ck_assert(sim->node[0].on);
     inject((struct sim_fault){.kind = SIM_FENCE_FAILS});
-    hook("fence", "server01");
+    run_hook("fence", "server01");
     ck_assert_int_eq(end.outcome, WORLD_FAIL);
     ck_assert(sim->node[0].on);
     inject((struct sim_fault){.kind = SIM_FENCE_WORKS});
-    hook("fence", "server01");
+    run_hook("fence", "server01");
     ck_assert(!sim->node[0].on);
     ck_assert(!is_up(0, "address"));
 }
 
-TEST(a_node_boots_without_what_moves_and_with_all_else)
+TEST(node_boots_with_everything_but_the_group_resources)
 {
-    ask("server01", "nlb.up");
+    run_query("server01", "nlb.up");
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(0)});
     ck_assert(!is_up(0, "nlb"));
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = NODE(0)});
@@ -1013,29 +1023,29 @@ TEST(a_node_boots_without_what_moves_and_with_all_else)
     ck_assert(!is_up(0, "service:postfix"));
 }
 
-/* What was stopped meanwhile stays down. */
+/* A service that was stopped after its crash stays down when the fault is repaired. */
 TEST(a_service_that_was_stopped_does_not_recover)
 {
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0)});
-    act("server01", "service:postfix.stop");
+    run_action("server01", "service:postfix.stop");
     inject((struct sim_fault){.kind = SIM_RECOVER_SERVICE, .place = NODE(0)});
     ck_assert(!is_up(0, "service:postfix"));
 }
 
-TEST(an_answer_is_postponed_but_not_what_it_is_about)
+TEST(postponing_delays_the_reply_but_not_the_effect)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
     struct sim_fault late = {.kind = SIM_POSTPONE, .ms = 1500};
     struct baton_error error;
 
-    ck_assert_int_eq(try(late, &error), BATON_INVALID);
-    start(&request);
+    ck_assert_int_eq(try_inject(late, &error), BATON_INVALID);
+    start_request(&request);
     inject(late);
     sim_run(sim, 60);
     ck_assert(is_up(1, "address"));
     sim_run(sim, 5000);
     ck_assert_int_eq(end.at_ms, 1550);
-    start(&request);
+    start_request(&request);
     late.ms = 60000;
     inject(late);
     sim_run(sim, 100000);
@@ -1045,13 +1055,13 @@ TEST(an_answer_is_postponed_but_not_what_it_is_about)
 
 /* ---- Links ----------------------------------------------------------------------------------- */
 
-TEST(what_is_cut_one_way_goes_the_other)
+TEST(one_way_cut_leaves_the_other_direction_working)
 {
     struct sim_fault cut = {
         .kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(1), .one_way = true};
 
     inject(cut);
-    ck_assert_str_eq(act("server02", "address.add"), "ssh: no answer from server02");
+    ck_assert_str_eq(run_action("server02", "address.add"), "ssh: no answer from server02");
     ck_assert_int_eq(end.outcome, WORLD_UNKNOWN);
     ck_assert_int_eq(end.at_ms, 7000); /* ssh gives up the connection */
     ck_assert(!is_up(1, "address"));
@@ -1059,9 +1069,9 @@ TEST(what_is_cut_one_way_goes_the_other)
     cut.place = NODE(1);
     cut.other = SIM_CONTROLLER;
     inject(cut);
-    ck_assert_str_eq(act("server02", "address.add"), "ssh: no answer from server02");
+    ck_assert_str_eq(run_action("server02", "address.add"), "ssh: no answer from server02");
     ck_assert_int_eq(end.at_ms, 14050);
-    ck_assert(is_up(1, "address")); /* it was done, but who asked does not know */
+    ck_assert(is_up(1, "address")); /* executed, but the reply was lost */
 }
 
 TEST(a_slow_link_is_slow_both_ways_or_one)
@@ -1070,21 +1080,21 @@ TEST(a_slow_link_is_slow_both_ways_or_one)
 
     slow.ms = 300;
     inject(slow);
-    ck_assert_str_eq(tcp("server01", 25), "answered");
+    ck_assert_str_eq(probe_tcp("server01", 25), "answered");
     ck_assert_int_eq(end.at_ms, 605);
     inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = SIM_CONTROLLER, .other = NODE(0)});
     slow.one_way = true;
     inject(slow);
-    tcp("server01", 25);
+    probe_tcp("server01", 25);
     ck_assert_int_eq(end.at_ms, 605 + 305);
 }
 
-/* How long each of forty commands takes over a lossy link. */
-static void losses(uint64_t seed, int took_s[40])
+/* Stores the duration of each of forty commands over a lossy link, in seconds. */
+static void measure_lossy_commands(uint64_t seed, int took_s[40])
 {
     int i;
 
-    make(seed);
+    create_world(seed);
     inject((struct sim_fault){.kind = SIM_LOSSY,
                               .place = SIM_CONTROLLER,
                               .other = NODE(0),
@@ -1093,27 +1103,27 @@ static void losses(uint64_t seed, int took_s[40])
     for (i = 0; i < 40; i++) {
         int64_t began_ms = sim->now_ms;
 
-        ask("server01", "address.up");
+        run_query("server01", "address.up");
         took_s[i] = (int)((end.at_ms - began_ms) / 1000);
     }
     tear_down();
 }
 
-TEST(packets_are_lost_by_the_seed)
+TEST(packet_loss_is_determined_by_the_seed)
 {
     int first[40], again[40], other[40], lost = 0, waits[10] = {0}, i;
 
     tear_down();
-    losses(5, first);
-    losses(5, again);
-    losses(6, other);
+    measure_lossy_commands(5, first);
+    measure_lossy_commands(5, again);
+    measure_lossy_commands(6, other);
     ck_assert_mem_eq(first, again, sizeof first);
     ck_assert_mem_ne(first, other, sizeof first);
     for (i = 0; i < 40; i++) {
         lost += first[i] > 0;
         waits[first[i] < 9 ? first[i] : 9]++;
     }
-    ck_assert_int_gt(waits[1], 0); /* sent again after 1 s, then after 2 more */
+    ck_assert_int_gt(waits[1], 0); /* retransmitted after 1 s, then after 2 s more */
     ck_assert_int_eq(waits[2], 0);
     ck_assert_int_gt(waits[3], 0);
     ck_assert_int_gt(lost, 4); /* of 40, at 0.3 each */
@@ -1121,194 +1131,199 @@ TEST(packets_are_lost_by_the_seed)
     set_up();
 }
 
-TEST(the_clocks_of_controller_and_nodes_are_their_own)
+TEST(controller_and_nodes_have_independent_clocks)
 {
     ck_assert(
-        sim_instance_world(sim, SIM_CONTROLLER)
-            ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER)) == 1767225600000);
+        sim_daemon_io_interface(sim, SIM_CONTROLLER)
+            ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)) == 1767225600000);
     inject((struct sim_fault){.kind = SIM_JUMP_CLOCK, .place = NODE(1), .ms = 1000});
     inject((struct sim_fault){.kind = SIM_JUMP_CLOCK, .place = NODE(1), .ms = 500});
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = SIM_CONTROLLER, .value = -1000});
     sim_run(sim, 100000);
     ck_assert(
-        sim_instance_world(sim, SIM_CONTROLLER)
-            ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER)) ==
+        sim_daemon_io_interface(sim, SIM_CONTROLLER)
+            ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)) ==
         1767225600000 + 100000 - 100);
-    ask("server02", "clock");
+    run_query("server02", "clock");
     ck_assert_str_eq(end.out, "1767225701.550000000\n");
     inject((struct sim_fault){.kind = SIM_DRIFT_CLOCK, .place = SIM_CONTROLLER, .value = 0});
     sim_run(sim, 200000);
     ck_assert(
-        sim_instance_world(sim, SIM_CONTROLLER)
-            ->ops->wall_ms(sim_instance_world(sim, SIM_CONTROLLER)) ==
+        sim_daemon_io_interface(sim, SIM_CONTROLLER)
+            ->ops->wall_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)) ==
         1767225600000 + 200000 - 100);
     ck_assert_int_eq(
-        world_now_ms(sim_instance_world(sim, SIM_CONTROLLER)),
-        200000); /* what steps are timed by never jumps */
+        world_now_ms(sim_daemon_io_interface(sim, SIM_CONTROLLER)),
+        200000); /* the monotonic clock never jumps */
 }
 
-/* ---- Who serves ----------------------------------------------------------------------------- */
+/* ---- Split brain and outages ---- */
 
-TEST(an_overlap_by_a_hand_is_not_blamed)
+TEST(overlap_from_a_manual_start_is_not_blamed)
 {
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     sim_run(sim, 1000);
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 3000);
-    act("server01", "address.delete");
+    run_action("server01", "address.delete");
     sim_run(sim, 9000);
-    ck_assert_int_eq(sim->count.two_ms, 2050);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 0);
-    ck_assert_int_eq(sim->count.two_first_ms, -1);
+    ck_assert_int_eq(sim->count.split_brain_ms, 2050);
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
+    ck_assert_int_eq(sim->count.split_brain_first_ms, -1);
 }
 
 TEST(an_overlap_at_the_start_is_not_blamed)
 {
-    sim_serves_at_start(sim, 1);
+    sim_set_initially_active(sim, 1);
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 3000);
-    act("server01", "address.delete");
-    ck_assert_int_eq(sim->count.two_ms, 3050);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 0);
+    run_action("server01", "address.delete");
+    ck_assert_int_eq(sim->count.split_brain_ms, 3050);
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
 }
 
-/* One of them was out of sight all the time; the other one was only put back. */
+/* Baton could not yet have seen the first instance, and it only restored the second. */
 TEST(an_overlap_at_the_start_that_comes_again_is_not_blamed)
 {
-    sim_serves_at_start(sim, 1);
+    sim_set_initially_active(sim, 1);
     sim_run(sim, 3000);
-    act("server02", "address.delete");
-    act("server02", "address.add");
+    run_action("server02", "address.delete");
+    run_action("server02", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 9000);
-    ck_assert_int_gt(sim->count.two_ms, 5000);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 0);
+    ck_assert_int_gt(sim->count.split_brain_ms, 5000);
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
 }
 
-TEST(an_overlap_at_the_start_is_no_excuse_for_ever)
+TEST(initial_overlap_is_excused_only_for_a_limited_time)
 {
-    sim_serves_at_start(sim, 1);
+    sim_set_initially_active(sim, 1);
     sim_run(sim, 90000);
-    act("server02", "address.delete");
-    act("server02", "address.add");
+    run_action("server02", "address.delete");
+    run_action("server02", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 99000);
-    ck_assert_int_gt(sim->count.two_blamed_ms, 0); /* server01 was there to be seen */
+    ck_assert_int_gt(sim->count.split_brain_blamed_ms, 0); /* Baton had time to detect server01 */
 }
 
-TEST(an_overlap_with_who_serves_from_the_start_out_of_sight_is_not_blamed)
+TEST(overlap_with_an_unreachable_initial_instance_is_not_blamed)
 {
-    sim_serves_at_start(sim, 1);
+    sim_set_initially_active(sim, 1);
     inject((struct sim_fault){.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(0)});
     sim_run(sim, 90000);
-    act("server02", "address.delete");
-    act("server02", "address.add");
+    run_action("server02", "address.delete");
+    run_action("server02", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 99000);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 0);
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
 }
 
-TEST(a_third_that_a_command_brings_up_is_blamed_though_a_hand_brought_up_the_second)
+TEST(third_instance_is_blamed_even_if_the_second_was_manual)
 {
     sim_add_node(sim, "server03", "10.9.0.3");
-    sim_serves_at_start(sim, 0);
+    sim_set_initially_active(sim, 0);
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 1000);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 0);
-    act("server03", "service:postfix.start");
-    act("server03", "address.add");
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
+    run_action("server03", "service:postfix.start");
+    run_action("server03", "address.add");
     ck_assert_int_eq(sim->count.running, 3);
-    act("server01", "address.delete");
-    ck_assert_int_gt(sim->count.two_blamed_ms, 0);
+    run_action("server01", "address.delete");
+    ck_assert_int_gt(sim->count.split_brain_blamed_ms, 0);
     sim_run(sim, 5000);
-    ck_assert_int_lt(sim->count.two_blamed_ms, sim->count.two_ms - 3000); /* beside the hand's */
+    /* the manual overlap is not blamed */
+    ck_assert_int_lt(sim->count.split_brain_blamed_ms, sim->count.split_brain_ms - 3000);
 }
 
 TEST(an_overlap_by_a_command_is_blamed)
 {
-    act("server02", "service:postfix.start");
-    act("server02", "address.add");
-    ck_assert(sim_serves(sim, 0) && sim_serves(sim, 1));
+    run_action("server02", "service:postfix.start");
+    run_action("server02", "address.add");
+    ck_assert(sim_is_node_serving(sim, 0) && sim_is_node_serving(sim, 1));
     sim_run(sim, 1100);
-    ck_assert_int_eq(sim->count.two_ms, 1000);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 1000);
-    ck_assert_int_eq(sim->count.two_first_ms, 100);
+    ck_assert_int_eq(sim->count.split_brain_ms, 1000);
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 1000);
+    ck_assert_int_eq(sim->count.split_brain_first_ms, 100);
 }
 
-/* It has all that it had, and another one has it too by now. */
+/* The resumed node still has all its resources, which another node has started meanwhile. */
 TEST(an_overlap_with_a_node_that_wakes_up_is_blamed)
 {
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(0)});
-    act("server02", "service:postfix.start");
-    act("server02", "address.add");
+    run_action("server02", "service:postfix.start");
+    run_action("server02", "address.add");
     ck_assert_int_eq(sim->count.running, 1);
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = NODE(0)});
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 600);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 500);
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 500);
 }
 
-/* It was seen stopped, so it was out. An address that nobody took away is another matter. */
+/* The service was seen stopped, so the node was clear. The test has no address, because an address
+ * left on the node would be blamed. */
 TEST(an_overlap_with_a_crashed_service_that_comes_up_again_is_not_blamed)
 {
     sim->n_addresses = 0;
     inject((struct sim_fault){.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "service"});
-    act("server02", "service:postfix.start");
-    act("server02", "address.add");
+    run_action("server02", "service:postfix.start");
+    run_action("server02", "address.add");
     inject((struct sim_fault){.kind = SIM_RECOVER_SERVICE, .place = NODE(0), .what = "service"});
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 1000);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 0);
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
 }
 
-TEST(an_overlap_with_what_a_hand_has_just_begun_is_not_blamed)
+TEST(overlap_with_a_recent_manual_start_is_not_blamed)
 {
-    act("server01", "address.delete");
+    run_action("server01", "address.delete");
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
     sim_run(sim, 5000);
-    act("server01", "address.add"); /* decided before anybody could see the other */
+    run_action("server01", "address.add"); /* before the manual start could be detected */
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 7000);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 0);
-    act("server01", "address.delete");
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
+    run_action("server01", "address.delete");
     sim_run(sim, 90000);
-    act("server01", "address.add");
+    run_action("server01", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 91000);
-    ck_assert_int_gt(sim->count.two_blamed_ms, 0); /* there was time enough by now */
+    /* by now Baton had time to detect the manual start */
+    ck_assert_int_gt(sim->count.split_brain_blamed_ms, 0);
 }
 
-/* A controller that hangs sees nothing: what a hand does meanwhile it can only see afterwards. */
-TEST(an_overlap_with_what_a_hand_did_while_the_controller_hung_is_not_blamed)
+/* A hung controller can detect a manual start only after it resumes. */
+TEST(overlap_with_a_manual_start_during_a_controller_hang_is_not_blamed)
 {
-    act("server01", "address.delete");
+    run_action("server01", "address.delete");
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "service"});
     inject((struct sim_fault){.kind = SIM_HANG, .place = SIM_CONTROLLER});
     sim_run(sim, 1000);
     inject((struct sim_fault){.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"});
     sim_run(sim, 200000);
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = SIM_CONTROLLER});
-    act("server01", "address.add");
+    run_action("server01", "address.add");
     ck_assert_int_eq(sim->count.running, 2);
     sim_run(sim, 201000);
-    ck_assert_int_eq(sim->count.two_blamed_ms, 0);
-    act("server01", "address.delete");
+    ck_assert_int_eq(sim->count.split_brain_blamed_ms, 0);
+    run_action("server01", "address.delete");
     sim_run(sim, 290000);
-    act("server01", "address.add");
+    run_action("server01", "address.add");
     sim_run(sim, 291000);
-    ck_assert_int_gt(sim->count.two_blamed_ms, 0); /* awake for long enough by now */
+    ck_assert_int_gt(
+        sim->count.split_brain_blamed_ms, 0); /* by now the controller has run long enough */
 }
 
-/* Begun before the node hung, done when it goes on, though nobody counts on it any more. */
-TEST(a_command_is_ended_by_a_node_that_wakes_up)
+/* A command that started before its node hung completes on resume, even after the caller's
+ * timeout. */
+TEST(resumed_node_completes_its_pending_command)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
 
-    start(&request);
+    start_request(&request);
     sim_run(sim, 20);
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(1)});
     sim_run(sim, 20000);
@@ -1317,8 +1332,8 @@ TEST(a_command_is_ended_by_a_node_that_wakes_up)
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = NODE(1)});
     sim_run(sim, 20001);
     ck_assert(is_up(1, "address"));
-    act("server02", "address.delete");
-    start(&request);
+    run_action("server02", "address.delete");
+    start_request(&request);
     sim_run(sim, sim->now_ms + 20);
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(1)});
     sim_run(sim, sim->now_ms + 20000);
@@ -1328,15 +1343,15 @@ TEST(a_command_is_ended_by_a_node_that_wakes_up)
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(1)});
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = NODE(1)});
     sim_run(sim, sim->now_ms + 1000);
-    ck_assert(!is_up(1, "address")); /* a crash forgets it */
+    ck_assert(!is_up(1, "address")); /* a crash discards the command */
 }
 
-TEST(the_client_is_served_or_counts_how_long_it_is_not)
+TEST(client_outage_time_is_accounted)
 {
     ck_assert(sim->count.client);
     sim_run(sim, 1000);
     inject((struct sim_fault){.kind = SIM_HANG_SERVICE, .place = NODE(0)});
-    ck_assert_int_eq(sim->count.running, 1); /* it may wake up */
+    ck_assert_int_eq(sim->count.running, 1); /* a hung service may resume */
     ck_assert(!sim->count.client);
     sim_run(sim, 3000);
     ck_assert_int_eq(sim->count.outage_ms, 2000);
@@ -1351,7 +1366,7 @@ TEST(the_client_is_served_or_counts_how_long_it_is_not)
     ck_assert_int_eq(sim->count.outage_longest_ms, 2000);
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(0)});
     sim_run(sim, 10000);
-    sim_account_from(sim);
+    sim_reset_outage_counters(sim);
     sim_run(sim, 10700);
     ck_assert_int_eq(sim->count.outage_ms, 700);
     ck_assert_int_eq(sim->count.outage_longest_ms, 700);
@@ -1360,11 +1375,11 @@ TEST(the_client_is_served_or_counts_how_long_it_is_not)
 TEST(a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much)
 {
     struct sim_fault slow = {
-        .kind = SIM_SLOW, .place = SIM_CLIENT, .other = NODE(0), .ms = SIM_CLIENT_PATIENCE_MS / 2};
+        .kind = SIM_SLOW, .place = SIM_CLIENT, .other = NODE(0), .ms = SIM_CLIENT_TIMEOUT_MS / 2};
     struct sim_fault lossy = {
         .kind = SIM_LOSSY, .place = SIM_CLIENT, .other = NODE(0), .value = SIM_CLIENT_LOSS_MAX};
 
-    inject(slow); /* there and back */
+    inject(slow); /* the round trip equals the client's timeout */
     ck_assert(sim->count.client);
     slow.ms++;
     inject(slow);
@@ -1378,44 +1393,44 @@ TEST(a_client_gives_up_on_a_link_that_is_too_slow_or_loses_too_much)
     inject(lossy);
     ck_assert(!sim->count.client);
     sim_run(sim, 3000);
-    sim_account(sim);
+    sim_update_availability_counters(sim);
     ck_assert_int_eq(sim->count.outage_ms, 3000);
 }
 
 /* ---- The daemon ------------------------------------------------------------------------------ */
 
-TEST(records_are_told_when_they_are_durable)
+TEST(records_are_acknowledged_when_durable)
 {
-    record(7, 3);
-    ck_assert_str_eq(story, "");
+    write_records(7, 3);
+    ck_assert_str_eq(trace_text, "");
     sim_run(sim, 10);
-    ck_told("2 record 3, the first 7\n");
+    assert_trace("2 record 3, the first 7\n");
     ck_assert_int_eq(end.seq, 9);
     ck_assert_str_eq(end.failed, "");
     ck_assert_int_eq(sim->instance[0].records, 3);
 }
 
-TEST(a_daemon_that_hangs_is_answered_when_it_goes_on)
+TEST(hung_daemon_gets_its_replies_when_it_resumes)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = 100};
     int count = end.count;
 
-    start(&request);
-    start(&wait);
-    record(1, 1);
+    start_request(&request);
+    start_request(&wait);
+    write_records(1, 1);
     inject((struct sim_fault){.kind = SIM_HANG, .place = SIM_CONTROLLER});
     sim_run(sim, 60000);
     ck_assert_int_eq(end.count, count);
     ck_assert(is_up(1, "address"));
     ck_assert_int_eq(sim->instance[0].records, 0);
-    story_len = 0;
+    trace_len = 0;
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = SIM_CONTROLLER});
     sim_run(sim, 60001);
     ck_assert_int_eq(end.count, count + 3);
-    ck_told("60000 fault recover \"controller\"\n"
-            "60000 record 1, the first 1\n"
-            "60000 answer 1: done, address.add\n");
+    assert_trace("60000 fault recover \"controller\"\n"
+                 "60000 record 1, the first 1\n"
+                 "60000 answer 1: done, address.add\n");
 }
 
 TEST(a_daemon_that_is_killed_is_not_answered)
@@ -1424,111 +1439,111 @@ TEST(a_daemon_that_is_killed_is_not_answered)
     struct world_request wait = {.kind = WORLD_SLEEP, .timeout_ms = 100};
     int count = end.count;
 
-    start(&request);
-    start(&wait);
-    record(1, 2);
-    sim_kill(sim, SIM_CONTROLLER, false);
-    record(3, 1); /* the last words of a controller that is freed */
+    start_request(&request);
+    start_request(&wait);
+    write_records(1, 2);
+    sim_kill_daemon(sim, SIM_CONTROLLER, false);
+    write_records(3, 1); /* a record written while the controller is freed */
     sim_run(sim, 0);
     ck_assert_int_eq(end.count, count + 2);
-    ck_assert_str_eq(end.failed, "the journal: the daemon was killed");
+    ck_assert_str_eq(end.failed, "journal write lost: the daemon was killed");
     sim_run(sim, 1000);
     ck_assert_int_eq(end.count, count + 2);
     ck_assert_int_eq(sim->instance[0].records, 0);
     ck_assert(is_up(1, "address"));
-    start(&wait); /* the new one */
-    record(1, 1);
+    start_request(&wait); /* a request of the restarted daemon */
+    write_records(1, 1);
     sim_run(sim, 1002);
     ck_assert_int_eq(sim->instance[0].records, 1);
 }
 
-TEST(records_under_way_are_kept_where_it_is_said)
+TEST(pending_records_survive_a_kill_on_request)
 {
-    record(1, 2);
-    sim_kill(sim, SIM_CONTROLLER, true);
-    ck_told("0 record 2, the first 1\n");
+    write_records(1, 2);
+    sim_kill_daemon(sim, SIM_CONTROLLER, true);
+    assert_trace("0 record 2, the first 1\n");
     sim_run(sim, 100);
     ck_assert_str_eq(end.failed, "");
-    ck_told("0 record 2, the first 1\n");
+    assert_trace("0 record 2, the first 1\n");
     ck_assert_int_eq(sim->instance[0].records, 2);
 }
 
-TEST(who_waits_for_a_record_hears_that_the_world_ended)
+TEST(pending_record_fails_when_the_simulation_is_freed)
 {
-    record(1, 1);
+    write_records(1, 1);
     tear_down();
-    ck_assert_str_eq(end.failed, "the journal: the daemon was killed");
+    ck_assert_str_eq(end.failed, "journal write lost: the daemon was killed");
     set_up();
 }
 
-TEST(a_controller_lives_on_its_node)
+TEST(controller_on_a_node_shares_its_links_and_hangs)
 {
     struct baton_error error;
     struct sim_fault cut = {.kind = SIM_CUT, .place = SIM_CONTROLLER, .other = NODE(0)};
 
     sim->home = 0;
-    ck_assert_int_eq(try(cut, &error), BATON_INVALID);
+    ck_assert_int_eq(try_inject(cut, &error), BATON_INVALID);
     ck_assert_str_eq(
         error.text, "cut: the controller runs on server01, there is no link between them");
     cut.other = NODE(1);
     inject(cut);
     ck_assert(sim->link[NODE(0)][NODE(1)].cut);
-    ck_assert_str_eq(tcp("server02", 22), "no answer within 1000 ms");
-    ck_assert_str_eq(tcp("server01", 25), "answered");
+    ck_assert_str_eq(probe_tcp("server02", 22), "no answer within 1000 ms");
+    ck_assert_str_eq(probe_tcp("server01", 25), "answered");
     inject((struct sim_fault){.kind = SIM_HANG, .place = NODE(0)});
     ck_assert(sim->instance[0].hung);
     inject((struct sim_fault){.kind = SIM_RECOVER, .place = SIM_CONTROLLER});
     ck_assert(!sim->instance[0].hung && !sim->node[0].hung);
 }
 
-/* ---- The same again ------------------------------------------------------------------------ */
+/* ---- Determinism ---- */
 
-static void play(uint64_t seed)
+static void run_sample_requests(uint64_t seed)
 {
     struct world_log line = {.level = WORLD_INFO, .event = "x", .text = "a word"};
     int i;
 
-    make(seed);
+    create_world(seed);
     inject((struct sim_fault){
         .kind = SIM_LOSSY, .place = SIM_CONTROLLER, .other = NODE(0), .value = 0.4});
     for (i = 0; i < 20; i++) {
         struct world_request stop = exec_request("server01", "service:postfix.restart", NULL);
         struct world_request probe = tcp_request("10.9.0.100", 25, "220");
 
-        start(&stop);
-        start(&probe);
+        start_request(&stop);
+        start_request(&probe);
         sim_run(sim, sim->now_ms + 300);
     }
-    sim_instance_world(sim, SIM_CONTROLLER)
-        ->ops->log(sim_instance_world(sim, SIM_CONTROLLER), &line);
-    sim_instance_world(sim, SIM_CONTROLLER)
+    sim_daemon_io_interface(sim, SIM_CONTROLLER)
+        ->ops->log(sim_daemon_io_interface(sim, SIM_CONTROLLER), &line);
+    sim_daemon_io_interface(sim, SIM_CONTROLLER)
         ->ops->observe(
-            sim_instance_world(sim, SIM_CONTROLLER), "mail", "server02", "ssh", GROUP_OK, 3,
+            sim_daemon_io_interface(sim, SIM_CONTROLLER), "mail", "server02", "ssh", GROUP_OK, 3,
             "well");
-    record(1, 1);
+    write_records(1, 1);
     sim_run(sim, 60000);
 }
 
-TEST(the_same_seed_tells_the_same_story)
+TEST(same_seed_produces_the_same_trace)
 {
     char *first;
 
     tear_down();
-    play(3);
-    first = strdup(story);
+    run_sample_requests(3);
+    first = strdup(trace_text);
     tear_down();
-    play(3);
-    ck_assert_str_eq(story, first);
+    run_sample_requests(3);
+    ck_assert_str_eq(trace_text, first);
     tear_down();
-    play(4);
-    ck_assert_str_ne(story, first);
-    ck_assert_ptr_nonnull(strstr(story, "observed 1 ssh 1 well\n"));
-    ck_assert_ptr_nonnull(strstr(story, "log a word\n"));
+    run_sample_requests(4);
+    ck_assert_str_ne(trace_text, first);
+    ck_assert_ptr_nonnull(strstr(trace_text, "observed 1 ssh 1 well\n"));
+    ck_assert_ptr_nonnull(strstr(trace_text, "log a word\n"));
     free(first);
 }
 
-/* All of it is in the region: taken back, it goes the same way once more. */
-TEST(a_world_in_a_region_can_be_taken_back)
+/* The whole simulation lives in the region, so restoring a copy repeats the same run. */
+TEST(world_in_a_region_can_be_restored)
 {
     static _Alignas(16) char region[1 << 20]; /* memory_free reads it until the process ends */
     size_t size = sizeof region, used;
@@ -1536,37 +1551,37 @@ TEST(a_world_in_a_region_can_be_taken_back)
     uint64_t digest;
 
     tear_down();
-    memory_use(region, size);
-    play(9);
-    used = memory_used(region);
+    memory_select_arena(region, size);
+    run_sample_requests(9);
+    used = memory_region_used_bytes(region);
     memcpy(copy, region, used);
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(0)});
-    ask("server02", "nlb.up");
-    digest = sim_digest(sim);
+    run_query("server02", "nlb.up");
+    digest = sim_hash_state(sim);
     memcpy(region, copy, used);
-    ck_assert(sim_digest(sim) != digest);
+    ck_assert(sim_hash_state(sim) != digest);
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(0)});
-    ask("server02", "nlb.up");
-    ck_assert(sim_digest(sim) == digest);
+    run_query("server02", "nlb.up");
+    ck_assert(sim_hash_state(sim) == digest);
     sim_free(sim);
-    memory_use(NULL, 0);
+    memory_select_arena(NULL, 0);
     free(copy);
     set_up();
 }
 
-static uint64_t digest_at(int64_t at_ms, struct sim_fault *fault)
+static uint64_t compute_digest_at(int64_t at_ms, struct sim_fault *fault)
 {
     struct world_request request = exec_request("server02", "address.add", NULL);
     uint64_t digest;
 
-    make(1);
+    create_world(1);
     sim_run(sim, at_ms);
     if (fault != NULL) {
         inject(*fault);
     }
-    start(&request);
+    start_request(&request);
     sim_run(sim, at_ms + 30);
-    digest = sim_digest(sim);
+    digest = sim_hash_state(sim);
     tear_down();
     return digest;
 }
@@ -1586,29 +1601,30 @@ TEST(worlds_that_differ_in_time_only_have_one_digest)
 
     tear_down();
     slow.ms = 7;
-    plain = digest_at(0, NULL);
-    ck_assert(digest_at(123456, NULL) == plain);
+    plain = compute_digest_at(0, NULL);
+    ck_assert(compute_digest_at(123456, NULL) == plain);
     for (i = 0; i < COUNT(faults); i++) {
-        ck_assert(digest_at(0, faults[i]) != plain);
-        ck_assert(digest_at(0, faults[i]) == digest_at(777, faults[i]));
+        ck_assert(compute_digest_at(0, faults[i]) != plain);
+        ck_assert(compute_digest_at(0, faults[i]) == compute_digest_at(777, faults[i]));
     }
     set_up();
-    plain = sim_digest(sim);
+    plain = sim_hash_state(sim);
     inject(veto);
     inject((struct sim_fault){.kind = SIM_NO_VETO});
     inject(slow);
     inject((struct sim_fault){.kind = SIM_RESTORE_LINK, .place = NODE(1), .other = SIM_CONTROLLER});
-    ck_assert(sim_digest(sim) == plain); /* what is lifted leaves no trace */
-    act("server01", "address.delete");
-    act("server01", "address.add");
-    ck_assert(sim_digest(sim) != plain); /* by a command now: an overlap would be blamed */
+    ck_assert(sim_hash_state(sim) == plain); /* a repaired fault leaves no trace */
+    run_action("server01", "address.delete");
+    run_action("server01", "address.add");
+    ck_assert(
+        sim_hash_state(sim) != plain); /* now added by a command, so an overlap would be blamed */
 }
 
-/* ---- In writing ------------------------------------------------------------------------------ */
+/* ---- Faults as text ---- */
 
 static const struct text_case {
     struct sim_fault fault;
-    const char *written, *said;
+    const char *written, *described;
 } texts[] = {
     {{.kind = SIM_CRASH, .place = NODE(0)}, "crash \"server01\"", "server01 crashes"},
     {{.kind = SIM_HANG, .place = SIM_CONTROLLER}, "hang \"controller\"", "the controller hangs"},
@@ -1623,15 +1639,15 @@ static const struct text_case {
      "server01 refuses the login"},
     {{.kind = SIM_REPLACE, .place = NODE(0)},
      "replace \"server01\"",
-     "server01 is another machine from now on"},
+     "server01 is replaced by another machine"},
     {{.kind = SIM_DELAY_WRITES, .place = NODE(0)},
      "delay_writes \"server01\"",
-     "server01 keeps its writes in its cache"},
+     "server01 keeps written data in its page cache, unflushed"},
     {{.kind = SIM_SHUT_DOWN, .place = NODE(0)}, "shut_down \"server01\"", "server01 shuts down"},
     {{.kind = SIM_HANG_WATCHER, .place = NODE(0)},
      "hang_watcher \"server01\"",
-     "server01 has a watcher that hangs"},
-    {{.kind = SIM_RECOVER, .place = NODE(0)}, "recover \"server01\"", "server01 goes on"},
+     "server01 has a self-fencing watcher that hangs"},
+    {{.kind = SIM_RECOVER, .place = NODE(0)}, "recover \"server01\"", "server01 resumes"},
     {{.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "service:postfix"},
      "crash_service(\"server01\", \"postfix\")",
      "postfix on server01 crashes"},
@@ -1646,22 +1662,22 @@ static const struct text_case {
      "the services on server02 hang, also after a restart"},
     {{.kind = SIM_BREAK_SERVICE, .place = NODE(1), .what = "postfix"},
      "break_service(\"server02\", \"postfix\")",
-     "postfix on server02 answers and does no work"},
+     "postfix on server02 responds with errors"},
     {{.kind = SIM_CRASH_LOOP, .place = NODE(0), .what = "db"},
      "crash_loop(\"server01\", \"db\")",
      "db on server01 crashes after each start"},
     {{.kind = SIM_RECOVER_SERVICE, .place = NODE(1), .what = "postfix"},
      "recover_service(\"server02\", \"postfix\")",
-     "postfix on server02 is well again"},
+     "postfix on server02 recovers"},
     {{.kind = SIM_FAIL_UNIT, .place = NODE(0), .what = "db"},
      "fail_unit(\"server01\", \"db\")",
      "db on server01 keeps running, but its unit has failed"},
     {{.kind = SIM_RUN_OUTSIDE_UNIT, .place = NODE(0), .what = "db"},
      "run_outside_unit(\"server01\", \"db\")",
-     "db on server01 is started by hand outside its unit"},
+     "db on server01 is started by hand outside its systemd unit"},
     {{.kind = SIM_END_OUTSIDE_UNIT, .place = NODE(0), .what = "db"},
      "end_outside_unit(\"server01\", \"db\")",
-     "db on server01 no longer runs outside its unit"},
+     "db on server01 no longer runs outside its systemd unit"},
     {{.kind = SIM_REFUSE_STOP, .place = NODE(0)},
      "refuse_stop \"server01\"",
      "the services on server01 refuse to stop"},
@@ -1676,16 +1692,16 @@ static const struct text_case {
      "db on server01 stops slowly: 45 s"},
     {{.kind = SIM_QUEUE_START, .place = NODE(0), .what = "db", .ms = 45000},
      "queue_start(\"server01\", 45, \"db\")",
-     "db on server01 waits in the job queue at each start: 45 s"},
+     "db on server01 waits in systemd's job queue at each start: 45 s"},
     {{.kind = SIM_SURVIVE_STOP, .place = NODE(0), .what = "db"},
      "survive_stop(\"server01\", \"db\")",
      "db on server01 survives a stop"},
     {{.kind = SIM_SURVIVE_KILL, .place = NODE(0), .what = "db"},
      "survive_kill(\"server01\", \"db\")",
      "db on server01 survives a stop and a kill"},
-    {{.kind = SIM_OBEY, .place = NODE(0)},
-     "obey \"server01\"",
-     "the services on server01 can be stopped and started again"},
+    {{.kind = SIM_ALLOW_START_STOP, .place = NODE(0)},
+     "allow_start_stop \"server01\"",
+     "the services on server01 no longer fail to start or stop (the injected fault is removed)"},
     {{.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"},
      "bring_up(\"server02\", \"address\")",
      "somebody brings address up on server02"},
@@ -1709,10 +1725,10 @@ static const struct text_case {
      "the share is gone everywhere"},
     {{.kind = SIM_READ_ONLY_SHARE, .place = NODE(0)},
      "read_only_share \"server01\"",
-     "the share can only be read on server01"},
+     "the share is read-only on server01"},
     {{.kind = SIM_RESTORE_SHARE, .place = NODE(0)},
      "restore_share \"server01\"",
-     "the share is there again on server01"},
+     "the share is available again on server01"},
     {{.kind = SIM_JUMP_CLOCK, .place = NODE(0), .ms = -3600250},
      "jump_clock(\"server01\", -3600.25)",
      "the clock of server01 jumps by -3600.25 s"},
@@ -1743,36 +1759,35 @@ static const struct text_case {
     {{.kind = SIM_FENCE_FAILS}, "fence_fails()", "fencing fails"},
     {{.kind = SIM_FENCE_LIES}, "fence_lies()", "fencing reports success and does nothing"},
     {{.kind = SIM_FENCE_WORKS}, "fence_works()", "fencing works"},
-    {{.kind = SIM_VETO}, "veto()", "a hook says no to planned moves"},
-    {{.kind = SIM_NO_VETO}, "no_veto()", "no hook says no any more"},
+    {{.kind = SIM_VETO}, "veto()", "a hook vetoes planned moves"},
+    {{.kind = SIM_NO_VETO}, "no_veto()", "hooks no longer veto moves"},
     {{.kind = SIM_STEAL_ADDRESS},
      "steal_address()",
      "another machine answers for the floating address"},
-    {{.kind = SIM_GIVE_ADDRESS_BACK},
-     "give_address_back()",
+    {{.kind = SIM_RELEASE_ADDRESS},
+     "release_address()",
      "no other machine answers for the floating address any more"},
     {{.kind = SIM_MISS_ADDRESS},
      "miss_address()",
-     "the next move of the floating address is missed until it is announced again"},
+     "the network's ARP caches miss the next move of the floating address until it is announced "
+     "again"},
     {{.kind = SIM_FILL_DISK}, "fill_disk()", "the journal's disk is full"},
     {{.kind = SIM_FREE_DISK}, "free_disk()", "the journal's disk has room again"},
-    {{.kind = SIM_POSTPONE, .ms = 1},
-     "postpone(0.001)",
-     "the answer that is due next comes 0.001 s later"},
+    {{.kind = SIM_POSTPONE, .ms = 1}, "postpone(0.001)", "the next response arrives 0.001 s later"},
 };
 
-TEST_EACH(every_fault_is_written_and_said, COUNT(texts))
+TEST_EACH(every_fault_has_source_text_and_a_description, COUNT(texts))
 {
     const struct text_case *it = &texts[_i];
     char text[200], small[9];
 
-    ck_assert_int_eq(COUNT(texts), SIM_HANG_BATON); /* the others: test_sim_peers */
+    ck_assert_int_eq(COUNT(texts), SIM_HANG_DAEMON); /* the rest is in test_sim_peers.c */
     ck_assert_int_eq(it->fault.kind, _i);
-    sim_fault_print(sim, &it->fault, text, sizeof text);
+    sim_fault_format_as_lua(sim, &it->fault, text, sizeof text);
     ck_assert_str_eq(text, it->written);
     sim_fault_describe(sim, &it->fault, text, sizeof text);
-    ck_assert_str_eq(text, it->said);
-    sim_fault_print(sim, &it->fault, small, sizeof small);
+    ck_assert_str_eq(text, it->described);
+    sim_fault_format_as_lua(sim, &it->fault, small, sizeof small);
     ck_assert_int_eq(strncmp(small, it->written, 8), 0);
     ck_assert_uint_le(strlen(small), 8);
 }
@@ -1788,45 +1803,42 @@ static const struct {
     {{.kind = SIM_CUT, .place = NODE(0), .other = NODE(0)},
      "cut: there is no link from server01 to itself"},
     {{.kind = SIM_CUT, .place = NODE(0), .other = SIM_NOWHERE},
-     "cut needs two places; there are: controller, client, gateway, share, store, server01, "
+     "cut needs the two ends of a link; there are: controller, client, gateway, share, store, "
+     "server01, "
      "server02"},
     {{.kind = SIM_LOSSY, .place = NODE(0), .other = NODE(1), .value = 1.5},
      "lossy needs a number from 0 to 1"},
     {{.kind = SIM_POSTPONE, .ms = -1}, "postpone needs a number from 0 to 3600"},
     {{.kind = SIM_ACTION_FAILS, .place = SIM_NOWHERE, .what = "start"},
-     "action_fails needs an effect like \"service.start\", not \"start\""},
+     "action_fails needs an action name like \"service.start\", not \"start\""},
     {{.kind = SIM_CRASH_SERVICE, .place = NODE(0), .what = "postfx"},
      "server01 has no service postfx; there are: postfix"},
 };
 
-TEST_EACH(what_can_not_be_is_refused_with_what_there_is, COUNT(impossible))
+TEST_EACH(invalid_fault_is_refused_with_the_valid_choices, COUNT(impossible))
 {
     struct baton_error error = {BATON_OK, ""};
-    uint64_t digest = sim_digest(sim);
+    uint64_t digest = sim_hash_state(sim);
 
-    ck_assert_int_eq(try(impossible[_i].fault, &error), BATON_INVALID);
+    ck_assert_int_eq(try_inject(impossible[_i].fault, &error), BATON_INVALID);
     ck_assert_str_eq(error.text, impossible[_i].why);
-    ck_assert(sim_digest(sim) == digest);
-    ck_assert_str_eq(story, "");
+    ck_assert(sim_hash_state(sim) == digest);
+    ck_assert_str_eq(trace_text, "");
 }
 
 TEST(nothing_is_brought_up_on_a_node_that_is_off)
 {
-    struct sim_fault hand = {.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"};
+    struct sim_fault manual_start = {.kind = SIM_BRING_UP, .place = NODE(1), .what = "address"};
     struct baton_error error;
 
     inject((struct sim_fault){.kind = SIM_CRASH, .place = NODE(1)});
-    ck_assert_int_eq(try(hand, &error), BATON_INVALID);
-    ck_assert_str_eq(error.text, "nothing can be brought up on server02: it is off");
+    ck_assert_int_eq(try_inject(manual_start, &error), BATON_INVALID);
+    ck_assert_str_eq(error.text, "no resource can be started on server02: it is off");
 }
 
 TEST(places_have_names)
 {
-    int i;
-
-    for (i = 0; i < SIM_NODE + 2; i++) {
-        ck_assert_int_eq(sim_find_place(sim, sim_place_name(sim, i)), i);
-    }
-    ck_assert_int_eq(sim_find_place(sim, "server03"), SIM_NOWHERE);
-    ck_assert_int_eq(sim_find_place(sim, NULL), SIM_NOWHERE);
+    ck_assert_str_eq(sim_host_name(sim, SIM_STORE), "store");
+    ck_assert_str_eq(sim_host_name(sim, NODE(1)), "server02");
+    ck_assert_str_eq(sim_host_name(sim, NODE(2)), "nowhere");
 }

@@ -1,5 +1,5 @@
-/* The command line as a person or a script meets it: text, JSON, exit codes, in a pipe
- * and on a terminal, against the real control socket over simulated groups. */
+/* Tests the `baton` command against a real control socket with simulated groups: text, JSON and
+ * exit codes, in a pipe and on a terminal. */
 #include "fixtures/cli_fixture.h"
 #include "fixtures/simulated/sim_daemon.h"
 #include "unit.h"
@@ -19,25 +19,25 @@ static pid_t daemon_pid;
 
 static void set_up(void)
 {
-    cli_up();
+    cli_set_up();
     daemon_pid = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("control.sock")});
 }
 
-/* In the place of the daemon that set_up has started; see struct sim_daemon_setup. */
-static void start_anew(const char *peer, const char *story)
+/* Replaces the daemon that set_up() started. For the arguments see struct sim_daemon_setup. */
+static void restart_daemon(const char *peer, const char *actions)
 {
     sim_daemon_end(daemon_pid);
     daemon_pid = sim_daemon_begin(&(struct sim_daemon_setup){
-        .socket = cli_path("control.sock"), .peer = peer, .story = story});
+        .socket = cli_path("control.sock"), .peer = peer, .actions = actions});
 }
 
 static void tear_down(void)
 {
     sim_daemon_end(daemon_pid);
-    cli_down();
+    cli_tear_down();
 }
 
-static json_t *as_json(void)
+static json_t *parse_json_output(void)
 {
     json_error_t error;
     json_t *json = json_loads(cli_out, 0, &error);
@@ -46,134 +46,134 @@ static json_t *as_json(void)
     return json;
 }
 
-/* ---- Looking -------------------------------------------------------------------------- */
+/* ---- Status and history ---- */
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(status_says_who_holds_it_and_why_it_stays)
+TEST(status_shows_the_owner_and_why_nothing_moves)
 {
     cli_run("status mail");
-    cli_ends(0);
-    cli_says("mail runs on server01. server02 is ready. Nothing to do.");
-    cli_says("* server01");
-    cli_says("Standby");
-    cli_says("server02 -> FailingOver: server01 owns the group and is healthy");
-    cli_says_not("\033");
-    cli_says_not("BLOCKED");
+    cli_expect_exit(0);
+    cli_expect("mail runs on server01. server02 is ready. Nothing to do.");
+    cli_expect("* server01");
+    cli_expect("Standby");
+    cli_expect("server02 -> FailingOver: server01 owns the group and is healthy");
+    cli_expect_not("\033");
+    cli_expect_not("BLOCKED");
 }
 
-TEST(status_of_a_hold_says_what_to_do)
+TEST(status_of_a_blocked_group_gives_advice)
 {
     cli_run("status empty");
-    cli_says("empty may be DOWN for 1 min 30 s. server01 does not answer. ");
-    cli_says("BLOCKED (unconfirmed) for 1 min 25 s");
-    cli_says("baton confirm-stopped empty server01 --reason");
+    cli_expect("empty may be DOWN for 1 min 30 s. server01 does not answer. ");
+    cli_expect("BLOCKED (unconfirmed) for 1 min 25 s");
+    cli_expect("baton confirm-stopped empty server01 --reason");
 }
 
-TEST(status_among_peers_says_how_the_lease_stands)
+TEST(status_in_peer_mode_shows_the_lease)
 {
-    start_anew("server02", NULL);
+    restart_daemon("server02", NULL);
     cli_run("status mail");
-    cli_ends(0);
-    cli_says("this is server02; the Baton of server01 decides");
-    cli_says("renewed 1.9 s ago, 45 times and 0 failed");
-    cli_says("BATON");
-    cli_says("alive");
-    cli_says_not("failsafe");
+    cli_expect_exit(0);
+    cli_expect("this is server02; batond on server01 controls the group");
+    cli_expect("renewed 1.9 s ago, 45 renewals, 0 failed");
+    cli_expect("PEER");
+    cli_expect("alive");
+    cli_expect_not("failsafe");
     cli_run("why mail");
-    cli_says("the Baton of server01 decides");
+    cli_expect("batond on server01 controls the group");
     cli_run("status empty");
-    cli_says_not("BATON");
-    cli_says_not("lease");
-    start_anew(
+    cli_expect_not("PEER");
+    cli_expect_not("lease");
+    restart_daemon(
         "server01",
         "at(80, action_fails 'address.delete'), at(85, bring_up('server02', 'address'))");
     cli_run("status mail");
-    cli_says("guardian  armed, stops it in 5.5 s unless batond renews it");
-    cli_says("alive, blocked (unconfirmed)");
+    cli_expect("guardian  armed, stops the service in 5.5 s unless batond renews the deadline");
+    cli_expect("alive, blocked (unconfirmed)");
 }
 
-TEST(without_etcd_old_news_is_told_with_its_age)
+TEST(without_etcd_stale_state_is_shown_with_its_age)
 {
-    start_anew("server02", "at(60, lose_store())");
+    restart_daemon("server02", "at(60, lose_store())");
     cli_run("check mail");
-    cli_ends(3);
-    cli_says("mail is in an UNKNOWN state. server02 has not reached etcd for 3");
-    cli_says("'active'=0");
+    cli_expect_exit(3);
+    cli_expect("mail is in an UNKNOWN state. server02 has not reached etcd for 3");
+    cli_expect("'active'=0");
     cli_run("status mail");
-    cli_says("mail is in an UNKNOWN state");
-    cli_says("no news through etcd; it was Active 3");
-    cli_says_not("runs on");
-    cli_says_not("owns the group");
-    start_anew("server01", "at(60, lose_store())");
+    cli_expect("mail is in an UNKNOWN state");
+    cli_expect("no updates through etcd; the node was Active 3");
+    cli_expect_not("runs on");
+    cli_expect_not("owns the group");
+    restart_daemon("server01", "at(60, lose_store())");
     cli_run("check mail");
-    cli_ends(2);
-    cli_says("has lost the baton");
-    start_anew("server02", "at(0, lose_store())");
+    cli_expect_exit(2);
+    cli_expect("has lost its lease");
+    restart_daemon("server02", "at(0, lose_store())");
     cli_run("check mail");
-    cli_ends(3);
-    cli_says("has not reached etcd");
-    start_anew(
+    cli_expect_exit(3);
+    cli_expect("has not reached etcd");
+    restart_daemon(
         "server02", "at(40, cut('server02', 'store')), at(80, restore_link('server02', 'store'))");
     cli_run("check mail");
-    cli_ends(0);
+    cli_expect_exit(0);
 }
 
 TEST(a_lease_that_etcd_has_restored_does_not_prove_that_its_owner_serves)
 {
-    start_anew(
+    restart_daemon(
         "server02", "at(60, lose_store()), at(61, crash 'server01'), at(81, restore_store())");
     cli_run("check mail");
-    cli_ends(3);
-    cli_says("mail is in an UNKNOWN state. etcd is back, but server02 has had no news");
+    cli_expect_exit(3);
+    cli_expect("mail is in an UNKNOWN state. etcd is back, but server02 has had no updates");
 }
 
 TEST(old_measurements_of_another_peer_are_left_out_or_dated)
 {
-    start_anew("server02", "at(40, pause()), at(50, crash_service 'server01')");
+    restart_daemon("server02", "at(40, pause()), at(50, crash_service 'server01')");
     cli_run("status mail");
-    cli_says("(as of 2026-01-01T00:00:5");
-    start_anew("server02", NULL);
+    cli_expect("(as of 2026-01-01T00:00:5");
+    restart_daemon("server02", NULL);
     cli_run("check mail");
-    cli_says_not("'smtp'=");
-    start_anew("server01", NULL);
+    cli_expect_not("'smtp'=");
+    restart_daemon("server01", NULL);
     cli_run("check mail");
-    cli_says("'smtp'=");
+    cli_expect("'smtp'=");
 }
 
-TEST(what_is_passed_on_says_to_whom)
+TEST(forwarded_command_names_the_deciding_peer)
 {
-    start_anew("server02", NULL);
+    restart_daemon("server02", NULL);
     cli_run("failover mail --to server02");
-    cli_ends(0);
-    cli_says("the move of mail is passed on to the Baton of server01; follow it with: baton status "
-             "mail");
+    cli_expect_exit(0);
+    cli_expect("the move of mail was forwarded to batond on server01; follow it with: baton status "
+               "mail");
     cli_run("pause mail");
-    cli_ends(0);
-    cli_says("mail: the group is paused on all nodes");
-    start_anew("server02", "at(90, lose_store())");
+    cli_expect_exit(0);
+    cli_expect("mail: the group is paused on all nodes");
+    restart_daemon("server02", "at(90, lose_store())");
     cli_run("pause mail");
-    cli_ends(1);
-    cli_says("no answer within");
+    cli_expect_exit(1);
+    cli_expect("no answer within");
 }
 
 TEST(status_is_coloured_on_a_terminal_only)
 {
-    cli_run_on(120, "status mail");
-    cli_ends(0);
-    cli_says("\033[32mActive");
+    cli_run_on_tty(120, "status mail");
+    cli_expect_exit(0);
+    cli_expect("\033[32mActive");
     setenv("NO_COLOR", "1", 1);
-    cli_run_on(120, "status mail");
-    cli_says("Active");
-    cli_says_not("\033[32m");
+    cli_run_on_tty(120, "status mail");
+    cli_expect("Active");
+    cli_expect_not("\033[32m");
 }
 
-TEST(status_as_json_keeps_its_names)
+TEST(json_status_has_stable_keys)
 {
     json_t *json;
 
     cli_run("status --json");
-    json = as_json();
+    json = parse_json_output();
     ck_assert_str_eq(
         json_string_value(
             json_object_get(json_array_get(json_object_get(json, "groups"), 0), "active_node")),
@@ -184,161 +184,161 @@ TEST(status_as_json_keeps_its_names)
 TEST(why_gives_the_guards_reason)
 {
     cli_run("why mail");
-    cli_ends(0);
-    cli_says("server02 -> FailingOver: server01 owns the group and is healthy");
+    cli_expect_exit(0);
+    cli_expect("server02 -> FailingOver: server01 owns the group and is healthy");
 }
 
 TEST(history_prints_rows_and_reads_times)
 {
     cli_run("history mail --since 2h");
-    cli_ends(0);
-    cli_says("2025-11-24T21:59:00.120Z");
-    cli_says("server01");
-    cli_says("start-up: adopted");
+    cli_expect_exit(0);
+    cli_expect("2025-11-24T21:59:00.120Z");
+    cli_expect("server01");
+    cli_expect("start-up: adopted");
     cli_run("history --since yesterday");
-    cli_ends(2);
-    cli_says("30m, 2h, 3d");
+    cli_expect_exit(2);
+    cli_expect("30m, 2h, 3d");
     cli_run("history --limit 0");
-    cli_ends(2);
+    cli_expect_exit(2);
 }
 
-TEST(a_drill_is_planned_shown_and_taken_back)
+TEST(drill_is_planned_shown_and_cancelled)
 {
-    start_anew(NULL, "at(30, drill())");
+    restart_daemon(NULL, "at(30, drill())");
     cli_run("drill mail --at +2h --reason quarterly");
-    cli_ends(0);
-    cli_says("drill planned for 20");
-    cli_says("via socket: quarterly");
+    cli_expect_exit(0);
+    cli_expect("drill planned for 20");
+    cli_expect("via socket: quarterly");
     cli_run("why mail");
-    cli_says("drill planned for 20");
+    cli_expect("drill planned for 20");
     cli_run("drill mail --at 03:00");
-    cli_ends(1);
-    cli_says("planned already");
+    cli_expect_exit(1);
+    cli_expect("planned already");
     cli_run("drill mail --cancel");
-    cli_ends(0);
+    cli_expect_exit(0);
     cli_run("status mail");
-    cli_says("last drill done");
-    cli_says_not("planned for");
+    cli_expect("last drill done");
+    cli_expect_not("planned for");
     cli_run("drill mail --at soon");
-    cli_ends(2);
-    cli_says("03:00, +2h");
+    cli_expect_exit(2);
+    cli_expect("03:00, +2h");
     cli_run("drill mail --at +1h --wait");
-    cli_ends(2);
+    cli_expect_exit(2);
 }
 
 TEST(a_fence_drill_needs_a_fence_and_is_never_planned)
 {
     cli_run("drill mail --fence --yes");
-    cli_ends(1);
-    cli_says("mail has no fence");
-    cli_says_not("WARNING");
+    cli_expect_exit(1);
+    cli_expect("mail has no fence");
+    cli_expect_not("WARNING");
     cli_run("drill mail --fence --yes --at +1h");
-    cli_ends(2);
-    cli_says("can't be planned");
+    cli_expect_exit(2);
+    cli_expect("can't be planned");
 }
 
-TEST(history_is_asked_for_by_all_its_filters)
+TEST(history_passes_on_all_filters)
 {
     cli_run("history mail --node server02 --kind blocked --search refused --probe smtp --until 1h");
-    cli_ends(0);
-    cli_says("blocked");
-    cli_says("server02");
-    cli_says("smtp: refused");
+    cli_expect_exit(0);
+    cli_expect("blocked");
+    cli_expect("server02");
+    cli_expect("smtp: refused");
     cli_run("history --until soon");
-    cli_ends(2);
-    cli_says("--until soon");
+    cli_expect_exit(2);
+    cli_expect("--until soon");
     cli_run("history --until 1h --follow");
-    cli_ends(2);
+    cli_expect_exit(2);
 }
 
 TEST(history_that_is_followed_misses_no_row)
 {
-    struct cli cli = cli_begin_on(40, 120, "history --format csv --limit 3 --follow");
+    struct cli cli = cli_begin_on_tty(40, 120, "history --format csv --limit 3 --follow");
 
-    cli_until(&cli, ",7,5000,");
+    cli_read_until(&cli, ",7,5000,");
     cli_type(&cli, "\003");
     cli_end(&cli);
-    cli_says(",7,3,"); /* only the first answer is as short as that */
+    cli_expect(",7,3,"); /* --limit applies only to the first response */
 }
 
-TEST(history_for_a_spreadsheet_holds_no_formula)
+TEST(csv_history_escapes_spreadsheet_formulas)
 {
     cli_run("history --format csv --search =HYPERLINK(\"http://x\",1)");
-    cli_ends(0);
+    cli_expect_exit(0);
     ck_assert_str_eq(
         cli_out,
-        "id,time,group,kind,epoch,plan,plan_kind,node,step,attempt,name,from,to,row,outcome,"
+        "id,time,group,kind,epoch,move_id,move_kind,node,step,attempt,name,from,to,row,outcome,"
         "latency_us,text\r\n"
         "1,2025-11-24T21:59:00.120Z,mail,grant,7,100,,server01,,,,,,,,,"
         "\"'=HYPERLINK(\"\"http://x\"\",1)\"\r\n");
     cli_run("history --format csv --search -1,2");
-    cli_says(",\"'-1,2\"\r\n");
+    cli_expect(",\"'-1,2\"\r\n");
     cli_run("history --format csv --search 1,2");
-    cli_says(",\"1,2\"\r\n");
+    cli_expect(",\"1,2\"\r\n");
     cli_run("history --format xls");
-    cli_ends(2);
-    cli_says("text or csv");
+    cli_expect_exit(2);
+    cli_expect("text or csv");
 }
 
 TEST(watch_on_a_terminal_leaves_on_q)
 {
-    struct cli cli = cli_begin_on(40, 120, "status mail --watch");
+    struct cli cli = cli_begin_on_tty(40, 120, "status mail --watch");
 
-    cli_until(&cli, "runs on");
+    cli_read_until(&cli, "runs on");
     cli_type(&cli, "q");
     cli_end(&cli);
-    cli_ends(0);
-    cli_says("\033[?1049h");
-    cli_says("\033[?1049l");
+    cli_expect_exit(0);
+    cli_expect("\033[?1049h");
+    cli_expect("\033[?1049l");
 }
 
-/* ---- Moving --------------------------------------------------------------------------- */
+/* ---- Moves and other commands ---- */
 
 TEST(a_move_shows_its_steps_in_plain_words_in_a_pipe)
 {
     cli_run("failover mail --to server02 --wait");
-    cli_ends(0);
-    cli_says("move of mail from server01 to server02\n");
-    cli_says("stop address on server01\n");
-    cli_says("stop address on server01, 100 ms\n");
-    cli_says("done    5. grant on server02");
-    cli_says("running 6. start postfix on server02\n");
-    cli_says("done    6. start postfix on server02, 100 ms\n");
-    cli_says("server02 owns mail now, epoch 2");
-    cli_says_not("\033");
-    cli_says_not("✓");
+    cli_expect_exit(0);
+    cli_expect("move of mail from server01 to server02\n");
+    cli_expect("stop address on server01\n");
+    cli_expect("stop address on server01, 100 ms\n");
+    cli_expect("done    5. grant on server02");
+    cli_expect("running 6. start postfix on server02\n");
+    cli_expect("done    6. start postfix on server02, 100 ms\n");
+    cli_expect("server02 owns mail now, epoch 2");
+    cli_expect_not("\033");
+    cli_expect_not("✓");
 }
 
 TEST(a_move_shows_signs_on_a_terminal)
 {
-    cli_run_on(120, "failover mail --to server02 --wait");
-    cli_ends(0);
-    cli_says("✓");
-    cli_says("6. start postfix on server02, 100 ms");
+    cli_run_on_tty(120, "failover mail --to server02 --wait");
+    cli_expect_exit(0);
+    cli_expect("✓");
+    cli_expect("6. start postfix on server02, 100 ms");
 }
 
-TEST(a_move_goes_on_without_who_watches_it)
+TEST(move_continues_after_the_client_is_interrupted)
 {
     struct cli cli;
 
-    start_anew("server02", "at(90, hang_baton 'server01')");
-    cli = cli_begin_on(40, 120, "failover mail --wait");
-    cli_until(&cli, "passed on");
+    restart_daemon("server02", "at(90, hang_daemon 'server01')");
+    cli = cli_begin_on_tty(40, 120, "failover mail --wait");
+    cli_read_until(&cli, "was forwarded");
     cli_type(&cli, "\003");
     cli_end(&cli);
-    cli_ends(130);
-    cli_says("what has begun goes on. See: baton status mail --watch");
+    cli_expect_exit(130);
+    cli_expect("the operation continues. See: baton status mail --watch");
 }
 
 TEST(a_move_that_fails_ends_with_1_and_the_reason)
 {
-    start_anew(NULL, "at(90, refuse_start 'server02')");
+    restart_daemon(NULL, "at(90, refuse_start 'server02')");
     cli_run("failover mail --wait");
-    cli_ends(1);
-    cli_says("failed  6. start postfix on server02, attempt 3 of 3, 150 ms: ");
-    cli_says_not("50 ms: start postfix on");
-    cli_says_not("50 ms: fail");
-    cli_says("refused: move to server02 failed: start postfix");
+    cli_expect_exit(1);
+    cli_expect("failed  6. start postfix on server02, attempt 3 of 3, 150 ms: ");
+    cli_expect_not("50 ms: start postfix on");
+    cli_expect_not("50 ms: fail");
+    cli_expect("refused: move to server02 failed: start postfix");
 }
 
 TEST(a_move_as_json_is_one_line_an_event)
@@ -347,7 +347,7 @@ TEST(a_move_as_json_is_one_line_an_event)
     int lines = 0;
 
     cli_run("failover mail --to server02 --wait --json");
-    cli_ends(0);
+    cli_expect_exit(0);
     for (line = strtok_r(cli_out, "\n", &save); line != NULL; line = strtok_r(NULL, "\n", &save)) {
         json_t *json = json_loads(line, 0, NULL);
 
@@ -361,185 +361,185 @@ TEST(a_move_as_json_is_one_line_an_event)
 TEST(refusals_and_unknown_names_end_with_1)
 {
     cli_run("failover mail --to server01");
-    cli_ends(1);
-    cli_says("server01 owns the group already");
+    cli_expect_exit(1);
+    cli_expect("server01 owns the group already");
     cli_run("pause nothing");
-    cli_ends(1);
-    cli_says("there is: mail, empty");
+    cli_expect_exit(1);
+    cli_expect("known groups: mail, empty");
     cli_run("pause nothing --json");
-    cli_ends(1);
-    cli_says("{\"ok\":false,\"error\":{\"code\":\"not-found\"");
+    cli_expect_exit(1);
+    cli_expect("{\"ok\":false,\"error\":{\"code\":\"not-found\"");
 }
 
-/* "ü" of a terminal that is not of UTF-8. */
-TEST(words_of_another_encoding_are_neither_lost_nor_break_the_json)
+/* The byte 0xFC is "ü" from a Latin-1 terminal. */
+TEST(non_utf8_arguments_are_accepted_and_keep_the_json_valid)
 {
     json_t *json;
 
     cli_run("pause m\xfcll --json");
-    cli_ends(1);
-    json = as_json();
+    cli_expect_exit(1);
+    json = parse_json_output();
     ck_assert_ptr_nonnull(strstr(cli_out, "no group \\\"m?ll\\\""));
     json_decref(json);
     cli_run("dance-\xfc --json");
-    cli_ends(2);
-    json = as_json();
+    cli_expect_exit(2);
+    json = parse_json_output();
     ck_assert(json_is_object(json));
     json_decref(json);
     cli_run("confirm-stopped mail server02 --reason ausger\xfc"
             "ckt");
-    cli_ends(0);
+    cli_expect_exit(0);
     cli_run("alert mail down --reason t\xfcr");
-    cli_ends(0);
+    cli_expect_exit(0);
 }
 
-TEST(the_short_commands_say_what_they_did)
+TEST(simple_commands_print_a_confirmation)
 {
     cli_run("pause mail --reason x");
-    cli_ends(0);
-    cli_says("mail: paused");
+    cli_expect_exit(0);
+    cli_expect("mail: paused");
     cli_run("resume mail");
-    cli_says("mail: resumed");
+    cli_expect("mail: resumed");
     cli_run("confirm-stopped mail server02 --reason unplugged");
-    cli_ends(0);
+    cli_expect_exit(0);
     cli_run("announce mail");
-    cli_ends(0);
-    cli_says("mail: the floating address is announced again");
+    cli_expect_exit(0);
+    cli_expect("mail: the floating address is announced again");
     cli_run("maintenance mail server02 --reason disks");
-    cli_ends(0);
-    cli_says("server02 is in maintenance; when it is over: baton maintenance mail server02 --end");
+    cli_expect_exit(0);
+    cli_expect("server02 is in maintenance; to end it: baton maintenance mail server02 --end");
     cli_run("maintenance mail server02 --end");
-    cli_ends(0);
-    cli_says("maintenance is over");
+    cli_expect_exit(0);
+    cli_expect("maintenance has ended");
     cli_run("reload");
-    cli_ends(0);
-    cli_says("reloaded");
+    cli_expect_exit(0);
+    cli_expect("reloaded");
     cli_run("reload");
-    cli_ends(0);
-    cli_says("mail.lua:9: warning: odd\nreloaded");
+    cli_expect_exit(0);
+    cli_expect("mail.lua:9: warning: odd\nreloaded");
 }
 
-/* ---- Usage ---------------------------------------------------------------------------- */
+/* ---- Checks and usage ---- */
 
 TEST(check_says_in_one_line_what_is_wrong_and_what_to_do)
 {
     cli_run("check mail");
-    cli_ends(0);
+    cli_expect_exit(0);
     ck_assert_ptr_eq(
         strstr(cli_out, "BATON OK - mail runs on server01. server02 is ready. |"), cli_out);
-    cli_says("'active'=1;;1:;0;1");
+    cli_expect("'active'=1;;1:;0;1");
     ck_assert_ptr_eq(strchr(cli_out, '\n') + 1, cli_out + strlen(cli_out));
     cli_run("check empty");
-    cli_ends(2);
-    cli_says("BATON CRITICAL - empty may be DOWN for 1 min 30 s.");
-    cli_says("Is server01 off? Then: baton confirm-stopped empty server01");
-    cli_run("check"); /* both: the worst counts, and what is well is not named */
-    cli_ends(2);
-    cli_says("BATON CRITICAL - empty may be DOWN");
-    cli_says("'mail active'=1");
+    cli_expect_exit(2);
+    cli_expect("BATON CRITICAL - empty may be DOWN for 1 min 30 s.");
+    cli_expect("Is server01 off? Then: baton confirm-stopped empty server01");
+    cli_run("check"); /* all groups: the worst counts, healthy ones are omitted */
+    cli_expect_exit(2);
+    cli_expect("BATON CRITICAL - empty may be DOWN");
+    cli_expect("'mail active'=1");
     ck_assert_ptr_null(strstr(cli_out, "mail: server01"));
     cli_run("check empty --format prtg"); /* PRTG reads the state from the JSON */
-    cli_ends(0);
-    cli_says("{\"channel\":\"State\",\"value\":2,");
+    cli_expect_exit(0);
+    cli_expect("{\"channel\":\"State\",\"value\":2,");
 }
 
-TEST(check_that_can_not_say_is_unknown_never_critical)
+TEST(check_without_a_result_is_unknown_never_critical)
 {
     cli_run("check nothing");
-    cli_ends(3);
-    cli_says("BATON UNKNOWN - no group \"nothing\"");
+    cli_expect_exit(3);
+    cli_expect("BATON UNKNOWN - no group \"nothing\"");
     cli_run("check --nonsense");
-    cli_ends(3);
+    cli_expect_exit(3);
     cli_run("check --format xml");
-    cli_ends(3);
+    cli_expect_exit(3);
     cli_run("--socket /nowhere check");
-    cli_ends(3);
-    cli_says("BATON UNKNOWN - can't reach batond at /nowhere");
+    cli_expect_exit(3);
+    cli_expect("BATON UNKNOWN - can't reach batond at /nowhere");
     cli_run("--socket /nowhere check --format prtg");
-    cli_says("{\"prtg\":{\"error\":1,\"text\":\"can't reach batond");
+    cli_expect("{\"prtg\":{\"error\":1,\"text\":\"can't reach batond");
     cli_run("--socket /nowhere check --json");
-    cli_says("{\"level\":\"unknown\",\"text\":\"can't reach batond");
-    cli_says_not("{\"ok\""); /* one document */
+    cli_expect("{\"level\":\"unknown\",\"text\":\"can't reach batond");
+    cli_expect_not("{\"ok\""); /* only one JSON document */
 }
 
-TEST(check_by_a_user_who_may_not_ask_says_so)
+TEST(check_reports_missing_socket_permission)
 {
     prctl(PR_CAPBSET_DROP, CAP_DAC_OVERRIDE); /* so that root is refused, too */
     ck_assert_int_eq(chmod(getenv("BATON_SOCKET"), 0), 0);
     cli_run("check mail");
-    cli_ends(3);
-    cli_says("BATON UNKNOWN - this user may not use ");
-    cli_says("To do: add it to the socket's group");
-    cli_says_not("systemctl");
+    cli_expect_exit(3);
+    cli_expect("BATON UNKNOWN - this user may not use ");
+    cli_expect("To do: add it to the socket's group");
+    cli_expect_not("systemctl");
 }
 
 TEST(the_only_group_need_not_be_named)
 {
     cli_run("pause");
-    cli_ends(2);
-    cli_says("name the group: mail, empty");
+    cli_expect_exit(2);
+    cli_expect("name the group: mail, empty");
     sim_daemon_end(daemon_pid);
     daemon_pid = sim_daemon_begin(
         &(struct sim_daemon_setup){.socket = cli_path("control.sock"), .alone = true});
     cli_run("maintenance mail --reason disks");
-    cli_ends(2);
-    cli_says("an argument is missing after the group");
+    cli_expect_exit(2);
+    cli_expect("an argument is missing after the group");
     cli_run("failover --wait");
-    cli_ends(0);
+    cli_expect_exit(0);
     cli_run("maintenance server01 --reason disks");
-    cli_ends(0);
-    cli_says("baton maintenance mail server01 --end");
+    cli_expect_exit(0);
+    cli_expect("baton maintenance mail server01 --end");
 }
 
-TEST(options_stand_anywhere)
+TEST(options_are_accepted_in_any_position)
 {
     cli_run("--reason pause --json pause mail");
-    cli_ends(0);
-    json_decref(as_json());
+    cli_expect_exit(0);
+    json_decref(parse_json_output());
     cli_run("--limit 1 history --since 1h mail");
-    cli_ends(0);
+    cli_expect_exit(0);
     cli_run("policy --help check");
-    cli_says("usage: baton policy check");
+    cli_expect("usage: baton policy check");
     cli_run("--force status");
-    cli_ends(2);
-    cli_says("--force is not an option of baton status");
+    cli_expect_exit(2);
+    cli_expect("--force is not an option of baton status");
 }
 
 TEST(version_is_that_of_both_programs)
 {
     cli_run("version");
-    cli_says("\nbatond ");
+    cli_expect("\nbatond ");
     cli_run("version --socket /nonexistent");
-    cli_ends(0);
-    cli_says_not("batond");
+    cli_expect_exit(0);
+    cli_expect_not("batond");
 }
 
 TEST(misuse_ends_with_2_and_shows_the_usage)
 {
     cli_run("");
-    cli_ends(2);
+    cli_expect_exit(2);
     cli_run("dance");
-    cli_ends(2);
-    cli_says("no command \"dance\"");
+    cli_expect_exit(2);
+    cli_expect("no command \"dance\"");
     cli_run("confirm-stopped");
-    cli_ends(2);
-    cli_says("usage: baton confirm-stopped [GROUP] NODE");
+    cli_expect_exit(2);
+    cli_expect("usage: baton confirm-stopped [GROUP] NODE");
     cli_run("status --force");
-    cli_ends(2);
-    cli_says("--force is not an option of baton status");
+    cli_expect_exit(2);
+    cli_expect("--force is not an option of baton status");
     cli_run("failover mail --force");
-    cli_ends(2);
-    cli_says("name the risk with --reason");
+    cli_expect_exit(2);
+    cli_expect("unhealthy node, so it needs --reason");
     cli_run("confirm-stopped mail server01");
-    cli_ends(2);
+    cli_expect_exit(2);
     cli_run("maintenance mail server01");
-    cli_ends(2);
-    cli_says("needs --reason TEXT");
+    cli_expect_exit(2);
+    cli_expect("needs either --reason TEXT");
     cli_run("maintenance mail server01 --end --reason done");
-    cli_ends(2);
+    cli_expect_exit(2);
     cli_run("fsm --format png");
-    cli_ends(2);
-    cli_says("text, dot or svg");
+    cli_expect_exit(2);
+    cli_expect("text, dot or svg");
 }
 
 TEST(every_command_has_help_with_an_example)
@@ -555,34 +555,34 @@ TEST(every_command_has_help_with_an_example)
         snprintf(words, sizeof words, "%s --help", commands[i]);
         snprintf(example, sizeof example, "  baton %s", commands[i]);
         cli_run(words);
-        cli_ends(0);
-        cli_says("xample");
-        cli_says(example);
+        cli_expect_exit(0);
+        cli_expect("xample");
+        cli_expect(example);
     }
 }
 
 TEST(no_daemon_ends_with_3_and_says_what_to_do)
 {
     cli_run("status --socket /nonexistent/control.sock");
-    cli_ends(3);
-    cli_says("can't reach batond at /nonexistent/control.sock");
-    cli_says("systemctl status batond");
+    cli_expect_exit(3);
+    cli_expect("can't reach batond at /nonexistent/control.sock");
+    cli_expect("systemctl status batond");
     cli_run("status --socket /nonexistent/control.sock --json");
-    cli_ends(3);
-    cli_says("\"code\":\"unreachable\"");
+    cli_expect_exit(3);
+    cli_expect("\"code\":\"unreachable\"");
 }
 
-TEST(the_machine_is_printed_without_a_daemon)
+TEST(state_machine_is_printed_without_a_daemon)
 {
     json_t *json;
 
     cli_run("fsm --socket /nonexistent");
-    cli_ends(0);
-    cli_says("FailingOver");
+    cli_expect_exit(0);
+    cli_expect("FailingOver");
     cli_run("fsm --format dot");
-    cli_says("digraph baton");
+    cli_expect("digraph baton");
     cli_run("fsm --json");
-    json = as_json();
+    json = parse_json_output();
     ck_assert_uint_gt(json_array_size(json), 10);
     json_decref(json);
 }
@@ -592,13 +592,13 @@ TEST(the_decisions_are_printed_without_a_daemon)
     json_t *json;
 
     cli_run("fsm --decisions --socket /nonexistent");
-    cli_ends(0);
-    cli_says("nobody serves or can be serving, so Baton starts the next server");
+    cli_expect_exit(0);
+    cli_expect("the service is stopped on all servers, so Baton starts it on the best one");
     cli_run("fsm --decisions --format dot");
-    cli_ends(2);
-    cli_says("a table, not a graph");
+    cli_expect_exit(2);
+    cli_expect("a table, not a graph");
     cli_run("fsm --decisions --json");
-    json = as_json();
+    json = parse_json_output();
     ck_assert_uint_eq(json_array_size(json_object_get(json, "facts")), 22);
     ck_assert_uint_gt(json_array_size(json_object_get(json, "rows")), 20);
     json_decref(json);
@@ -613,8 +613,8 @@ TEST(svg_without_graphviz_says_what_to_install)
     cli_run("fsm --format svg");
     setenv("PATH", before, 1);
     free(before);
-    cli_ends(1);
-    cli_says("apt install graphviz");
+    cli_expect_exit(1);
+    cli_expect("apt install graphviz");
 }
 
 TEST(a_bad_policy_is_refused_with_file_and_line)
@@ -629,16 +629,16 @@ TEST(a_bad_policy_is_refused_with_file_and_line)
     chmod(file, 0644);
     snprintf(words, sizeof words, "policy check %s", file);
     cli_run(words);
-    cli_ends(1);
-    cli_says("bad.lua:2:");
+    cli_expect_exit(1);
+    cli_expect("bad.lua:2:");
     chmod(file, 0666);
     cli_run(words);
-    cli_ends(1);
-    cli_says("chmod o-w");
+    cli_expect_exit(1);
+    cli_expect("chmod o-w");
     unlink(file);
     cli_run(words);
-    cli_ends(1);
-    cli_says("No such file");
+    cli_expect_exit(1);
+    cli_expect("No such file");
 }
 
 TEST(a_policy_is_checked_with_its_settings)
@@ -646,18 +646,18 @@ TEST(a_policy_is_checked_with_its_settings)
     cli_run("policy check " SOURCE_DIR
             "/policies/smartermail-linux.lua --set unit=db.service --set "
             "smtp_port=2525 --faults 3 --time 1");
-    cli_ends(0);
-    cli_says("loads, but is not fully explored");
-    cli_says("2. unit db.service");
+    cli_expect_exit(0);
+    cli_expect("loads, but not all faults were simulated");
+    cli_expect("2. unit db.service");
     cli_run("policy check " SOURCE_DIR "/policies/smartermail-linux.lua --set unit");
-    cli_ends(2);
-    cli_says("--set takes NAME=VALUE");
+    cli_expect_exit(2);
+    cli_expect("--set takes NAME=VALUE");
     cli_run("--json policy check " SOURCE_DIR "/policies/smartermail-linux.lua --set colour=red");
-    cli_ends(1);
-    cli_says("this policy has no such setting");
+    cli_expect_exit(1);
+    cli_expect("this policy has no such setting");
 }
 
-/* It never says that a node serves. */
+/* The policy's status function never reports "running". */
 TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
 {
     char file[128], scenario[128], words[512];
@@ -682,8 +682,8 @@ TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
     chmod(file, 0644);
     snprintf(words, sizeof words, "policy check %s --json --out %s", file, scenario);
     cli_run(words);
-    cli_ends(1);
-    json = as_json();
+    cli_expect_exit(1);
+    json = parse_json_output();
     found = json_object_get(json_object_get(json, "exploration"), "found");
     ck_assert(json_is_false(json_object_get(json, "ok")));
     ck_assert_ptr_nonnull(strstr(
@@ -694,15 +694,15 @@ TEST(a_policy_that_fails_when_explored_is_refused_with_a_scenario)
     json_decref(json);
     snprintf(words, sizeof words, "policy check %s", file);
     cli_run(words);
-    cli_ends(1);
-    cli_says("loads, but fails when it is explored");
-    cli_says("written by --out FILE");
+    cli_expect_exit(1);
+    cli_expect("loads, but fails under simulated faults");
+    cli_expect("written by --out FILE");
     unlink(file);
     unlink(scenario);
 }
 
-/* A policy that is odd in ways that lint sees. */
-static void put_odd_policy(char *file, size_t size)
+/* Writes a policy that triggers lint warnings. */
+static void write_lint_policy(char *file, size_t size)
 {
     FILE *policy;
 
@@ -721,37 +721,38 @@ static void put_odd_policy(char *file, size_t size)
     chmod(file, 0644);
 }
 
-/* It may be a good one all the same: a reload must not refuse it. */
+/* Such a policy may still be correct, so a reload must not refuse it. */
 TEST(a_policy_that_the_simulated_world_can_not_test_is_a_warning)
 {
     cli_run("policy check " SOURCE_DIR "/tests/policy/bad/asks-nobody.lua");
-    cli_ends(0);
-    cli_says("warning: it is not explored, as the simulated group is on hold");
-    cli_says("asks = node.name .. \".service:NAME.running\"");
+    cli_expect_exit(0);
+    cli_expect("warning: the policy was not explored (tested with faults), because "
+               "the group is blocked");
+    cli_expect("query = node.name .. \".service:NAME.running\"");
     cli_run("policy check " SOURCE_DIR "/tests/policy/bad/asks-nobody.lua --strict");
-    cli_ends(1);
+    cli_expect_exit(1);
 }
 
-TEST(what_is_odd_about_a_policy_is_a_warning_and_with_strict_an_error)
+TEST(lint_findings_are_warnings_and_errors_with_strict)
 {
     char file[128], words[256];
     json_t *json, *warnings;
 
-    put_odd_policy(file, sizeof file);
+    write_lint_policy(file, sizeof file);
     snprintf(words, sizeof words, "policy check %s", file);
     cli_run(words);
-    cli_ends(0);
-    cli_says("odd.lua: good, with 4 warnings");
-    cli_says("odd.lua:6: warning: probe smtp: with fall = 1");
-    cli_says("not explored");
+    cli_expect_exit(0);
+    cli_expect("odd.lua: good, with 4 warnings");
+    cli_expect("odd.lua:6: warning: probe smtp: with fall = 1");
+    cli_expect("not explored");
     snprintf(words, sizeof words, "policy check %s --strict", file);
     cli_run(words);
-    cli_ends(1);
-    cli_says("4 warnings, and --strict is given");
+    cli_expect_exit(1);
+    cli_expect("4 warnings, and --strict is given");
     snprintf(words, sizeof words, "policy check %s --strict --json", file);
     cli_run(words);
-    cli_ends(1);
-    json = as_json();
+    cli_expect_exit(1);
+    json = parse_json_output();
     warnings = json_object_get(json, "warnings");
     ck_assert(json_is_false(json_object_get(json, "ok")));
     ck_assert_uint_eq(json_array_size(warnings), 4);
@@ -761,13 +762,13 @@ TEST(what_is_odd_about_a_policy_is_a_warning_and_with_strict_an_error)
     unlink(file);
 }
 
-TEST(a_policy_is_explored_for_as_long_as_is_said)
+TEST(exploration_honours_the_time_option)
 {
     json_t *json, *exploration;
 
     cli_run("policy check " SOURCE_DIR "/policies/postfix-floating-ip.lua --time 1 --json");
-    cli_ends(0);
-    json = as_json();
+    cli_expect_exit(0);
+    json = parse_json_output();
     exploration = json_object_get(json, "exploration");
     ck_assert_int_gt(json_integer_value(json_object_get(exploration, "runs")), 0);
     ck_assert_int_eq(json_integer_value(json_object_get(exploration, "faults")), 1);
@@ -777,22 +778,22 @@ TEST(a_policy_is_explored_for_as_long_as_is_said)
     json_decref(json);
 }
 
-#define NEVER_RESTS SOURCE_DIR "/tests/policy/bad/never-rests.lua --lua " SOURCE_DIR "/lua"
+#define NEVER_SETTLES SOURCE_DIR "/tests/policy/bad/never-rests.lua --lua " SOURCE_DIR "/lua"
 
-/* One run of it takes minutes. */
-TEST(a_policy_that_never_rests_is_explored_no_longer)
+/* A single run of this policy would take minutes. */
+TEST(time_limit_applies_to_a_policy_that_never_settles)
 {
-    cli_run("policy check " NEVER_RESTS " --time 1");
-    cli_ends(0);
-    cli_says("not all of them in this time");
+    cli_run("policy check " NEVER_SETTLES " --time 1");
+    cli_expect_exit(0);
+    cli_expect("the time limit ended the exploration");
 }
 
-TEST(what_is_odd_is_said_before_a_policy_is_explored)
+TEST(lint_warnings_are_printed_before_the_exploration)
 {
-    struct cli cli = cli_begin("policy check " NEVER_RESTS " --time 600000");
+    struct cli cli = cli_begin("policy check " NEVER_SETTLES " --time 600000");
 
-    cli_until(&cli, "never-rests.lua:18: warning: remediation remediation-1: 1000 attempts");
+    cli_read_until(&cli, "never-rests.lua:18: warning: remediation remediation-1: 1000 attempts");
     ck_assert_int_eq(kill(cli.pid, SIGKILL), 0);
     cli_end(&cli);
-    cli_ends(128 + SIGKILL);
+    cli_expect_exit(128 + SIGKILL);
 }

@@ -1,6 +1,5 @@
-/* baton explore as a person or a script meets it: exit codes, the scenario's file, which is
- * written whole or not at all and shows to `baton simulate` what it says, the same bytes for
- * any number of workers, and an end when it is interrupted. */
+/* Tests `baton explore`: exit codes, the atomically written scenario file and its replay by `baton
+ * simulate`, identical output for any number of workers, and interruption. */
 #include "fixtures/temporary.h"
 #include "unit.h"
 
@@ -16,7 +15,7 @@
 #include <unistd.h>
 
 static char folder[64];
-static char out[65536], said[65536]; /* what the last command wrote to its two streams */
+static char out[65536], err[65536]; /* stdout and stderr of the last command */
 
 static void read_file(const char *name, char *text, size_t size)
 {
@@ -30,7 +29,7 @@ static void read_file(const char *name, char *text, size_t size)
     text[n] = '\0';
 }
 
-/* `elements` are added to the group; no hook is there. */
+/* Writes baton.xml with `elements` added to the group. No hooks are installed. */
 static void write_config_with(const char *policy, const char *elements)
 {
     FILE *file = fopen("baton.xml", "w");
@@ -76,7 +75,7 @@ static void tear_down(void)
     ck_assert_int_eq(rmdir(folder), 0);
 }
 
-static pid_t begin(const char *arguments)
+static pid_t start_baton(const char *arguments)
 {
     pid_t pid = fork();
 
@@ -91,82 +90,82 @@ static pid_t begin(const char *arguments)
     return pid;
 }
 
-static int end(pid_t pid)
+static int wait_for_baton(pid_t pid)
 {
     int status = 0;
 
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     read_file("out", out, sizeof out);
-    read_file("said", said, sizeof said);
+    read_file("said", err, sizeof err);
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-static int baton(const char *arguments)
+static int run_baton(const char *arguments)
 {
-    return end(begin(arguments));
+    return wait_for_baton(start_baton(arguments));
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(what_it_finds_is_a_file_that_simulate_replays)
+TEST(failure_is_written_as_a_scenario_that_simulate_replays)
 {
     static char text[65536];
 
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2"), 1);
     ck_assert_ptr_nonnull(strstr(out, ".\nAs a result, two nodes serve: server01 and server02"));
     ck_assert_ptr_nonnull(
-        strstr(out, "failure.lua shows it (split-brain): baton simulate baton.xml "));
+        strstr(out, "failure.lua reproduces the failure (split-brain): baton simulate baton.xml "));
     read_file("failure.lua", text, sizeof text);
     ck_assert_ptr_nonnull(strstr(text, "-- Found by `baton explore`: two nodes serve"));
-    ck_assert_int_eq(baton("simulate baton.xml failure.lua"), 1);
-    ck_assert_msg(strstr(said, "failure.lua:") != NULL, "%s", said);
-    ck_assert_msg(strstr(said, "two nodes serve") != NULL, "%s", said);
+    ck_assert_int_eq(run_baton("simulate baton.xml failure.lua"), 1);
+    ck_assert_msg(strstr(err, "failure.lua:") != NULL, "%s", err);
+    ck_assert_msg(strstr(err, "two nodes serve") != NULL, "%s", err);
 }
 
 TEST(the_sequence_comes_first_and_statistics_with_verbose)
 {
     static char plain[65536];
 
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2"), 1);
     ck_assert_msg(
         strstr(out, "At ") == out && strstr(out, "server01") < strchr(out, '\n'), "%s", out);
     ck_assert_ptr_eq(strstr(out, "\nAs a result, "), strchr(out, '\n'));
     ck_assert_ptr_null(strstr(out, "pruned"));
-    ck_assert_str_eq(said, "");
+    ck_assert_str_eq(err, "");
     memcpy(plain, out, sizeof plain);
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --verbose"), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --verbose"), 1);
     ck_assert_ptr_eq(strstr(out, plain), out);
     ck_assert_ptr_nonnull(strstr(out, "pruned"));
-    ck_assert_ptr_nonnull(strstr(said, "runs a second"));
+    ck_assert_ptr_nonnull(strstr(err, "runs a second"));
 }
 
-/* Two that serve are the worst that there is: no report leaves them out. */
-TEST(what_it_finds_is_in_every_report)
+/* Split brain is the worst failure, so every report format must show it. */
+TEST(split_brain_appears_in_every_report_format)
 {
     static char text[1 << 20];
 
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2"), 1);
     ck_assert_int_eq(
-        baton("simulate baton.xml failure.lua --json --html page.html --junit report.xml"), 1);
+        run_baton("simulate baton.xml failure.lua --json --html page.html --junit report.xml"), 1);
     ck_assert_ptr_nonnull(strstr(out, "two nodes serve"));
     read_file("report.xml", text, sizeof text);
-    ck_assert_msg(strstr(text, "<failure message=\"they did for ") != NULL, "%s", text);
+    ck_assert_msg(strstr(text, "<failure message=\"two nodes served for ") != NULL, "%s", text);
     read_file("page.html", text, sizeof text);
-    ck_assert_ptr_nonnull(strstr(text, "two served"));
-    ck_assert_ptr_nonnull(strstr(text, "class=\"doubles\""));
+    ck_assert_ptr_nonnull(strstr(text, "<dt>split brain</dt>"));
+    ck_assert_ptr_nonnull(strstr(text, "class=\"split-brain\""));
 }
 
 TEST(nothing_found_is_exit_0_and_no_file)
 {
     write_config("policies/postfix-floating-ip.lua");
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --seeds 4"), 0);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --seeds 4"), 0);
     ck_assert_ptr_nonnull(strstr(out, ".\nNothing was found: "));
     ck_assert_int_ne(access("failure.lua", F_OK), 0);
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down, .wide = true)
 
-TEST(a_fence_without_a_program_is_said)
+TEST(fence_hook_without_a_program_gives_a_warning)
 {
     static const char policy[] = SOURCE_DIR "/policies/postfix-floating-ip.lua";
     static const char scenario[] = SOURCE_DIR "/tests/scenario/planned-move.lua";
@@ -176,20 +175,20 @@ TEST(a_fence_without_a_program_is_said)
     snprintf(check, sizeof check, "policy check %s --config baton.xml --strict --time 1", policy);
     snprintf(simulate, sizeof simulate, "simulate baton.xml %s", scenario);
     write_config_with("policies/postfix-floating-ip.lua", "<fence kind=\"hook\"/>");
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2"), 0);
-    ck_assert_msg(strstr(said, warning) != NULL, "%s", said);
-    ck_assert_int_eq(baton(simulate), 0);
-    ck_assert_msg(strstr(said, warning) != NULL, "%s", said);
-    ck_assert_int_eq(baton(check), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2"), 0);
+    ck_assert_msg(strstr(err, warning) != NULL, "%s", err);
+    ck_assert_int_eq(run_baton(simulate), 0);
+    ck_assert_msg(strstr(err, warning) != NULL, "%s", err);
+    ck_assert_int_eq(run_baton(check), 1);
     ck_assert_msg(strstr(out, warning) != NULL, "%s", out);
 
     write_config("policies/postfix-floating-ip.lua");
-    ck_assert_int_eq(baton(simulate), 0);
-    ck_assert_ptr_null(strstr(said, "warning"));
-    ck_assert_int_eq(baton(check), 0);
+    ck_assert_int_eq(run_baton(simulate), 0);
+    ck_assert_ptr_null(strstr(err, "warning"));
+    ck_assert_int_eq(run_baton(check), 0);
 }
 
-TEST(a_start_whose_hook_only_the_simulated_world_has_is_said)
+TEST(start_hook_without_a_program_gives_a_warning)
 {
     static const char warning[] =
         "/address.d: the hook works in the simulation, but in batond it would fail";
@@ -200,10 +199,10 @@ TEST(a_start_whose_hook_only_the_simulated_world_has_is_said)
         "return policy { resources = require('address').floating { start_hook = 'address' } }",
         file);
     fclose(file);
-    baton("policy check hooked.lua --config baton.xml --time 1");
+    run_baton("policy check hooked.lua --config baton.xml --time 1");
     ck_assert_msg(strstr(out, warning) != NULL, "%s", out);
-    baton("explore baton.xml --faults 1 --depth 2"); /* of another policy */
-    ck_assert_msg(strstr(said, warning) == NULL, "%s", said);
+    run_baton("explore baton.xml --faults 1 --depth 2"); /* explores a different policy */
+    ck_assert_msg(strstr(err, warning) == NULL, "%s", err);
 }
 
 TEST(the_output_is_the_same_for_any_number_of_workers)
@@ -211,33 +210,36 @@ TEST(the_output_is_the_same_for_any_number_of_workers)
     static char first[65536];
 
     write_config("policies/postfix-floating-ip.lua");
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --seeds 20 --json --jobs 1"), 0);
+    ck_assert_int_eq(
+        run_baton("explore baton.xml --faults 1 --depth 2 --seeds 20 --json --jobs 1"), 0);
     memcpy(first, out, sizeof first);
     ck_assert_ptr_nonnull(strstr(first, "\"complete\": true"));
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --seeds 20 --json --jobs 3"), 0);
+    ck_assert_int_eq(
+        run_baton("explore baton.xml --faults 1 --depth 2 --seeds 20 --json --jobs 3"), 0);
     ck_assert_str_eq(out, first);
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(a_file_that_cannot_be_written_is_said_and_nothing_is_left_of_it)
+TEST(unwritable_output_is_reported_and_leaves_no_temporary_file)
 {
     glob_t left;
 
     ck_assert_int_eq(mkdir("taken", 0755), 0);
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --out taken"), 1);
-    ck_assert_msg(strstr(said, "taken: ") != NULL, "%s", said);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --out taken"), 1);
+    ck_assert_msg(strstr(err, "taken: ") != NULL, "%s", err);
     ck_assert_int_eq(glob("taken.*", 0, NULL, &left), GLOB_NOMATCH);
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --out no/such/folder.lua"), 1);
-    ck_assert_msg(strstr(said, "no/such/folder.lua: ") != NULL, "%s", said);
-    /* What was found is not lost with it. */
+    ck_assert_int_eq(
+        run_baton("explore baton.xml --faults 1 --depth 2 --out no/such/folder.lua"), 1);
+    ck_assert_msg(strstr(err, "no/such/folder.lua: ") != NULL, "%s", err);
+    /* The finding is still printed. */
     ck_assert_ptr_nonnull(strstr(out, ".\nAs a result, two nodes serve: server01 and server02"));
     ck_assert_ptr_nonnull(strstr(out, "expect.never \"two nodes serve\""));
-    ck_assert_ptr_null(strstr(out, "shows it"));
+    ck_assert_ptr_null(strstr(out, "reproduces the failure"));
 }
 
 /* A device or pipe is written to; root must not replace /dev/null by a file. */
-TEST(what_is_no_plain_file_is_not_replaced)
+TEST(special_file_is_not_replaced)
 {
     struct stat status;
     int fd;
@@ -246,7 +248,7 @@ TEST(what_is_no_plain_file_is_not_replaced)
     ck_assert_int_eq(mkfifo("pipe", 0600), 0);
     fd = open("pipe", O_RDWR | O_NONBLOCK | O_CLOEXEC);
     ck_assert_int_ge(fd, 0);
-    ck_assert_int_eq(baton("explore baton.xml --faults 1 --depth 2 --out pipe"), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 1 --depth 2 --out pipe"), 1);
     ck_assert_int_eq(lstat("pipe", &status), 0);
     ck_assert(S_ISFIFO(status.st_mode));
     ck_assert_int_eq(read(fd, text, 8), 8);
@@ -254,38 +256,39 @@ TEST(what_is_no_plain_file_is_not_replaced)
     close(fd);
 }
 
-TEST(what_is_wrong_with_the_arguments_is_exit_2)
+TEST(invalid_arguments_exit_with_2)
 {
-    ck_assert_int_eq(baton("explore"), 2);
-    ck_assert_int_eq(baton("explore baton.xml --faults 5"), 2);
-    ck_assert_int_eq(baton("explore baton.xml --seeds many"), 2);
-    ck_assert_int_eq(baton("explore none.xml"), 1);
-    ck_assert_int_eq(baton("explore baton.xml --group web"), 1);
-    ck_assert_msg(strstr(said, "mail") != NULL, "%s", said); /* the groups there are */
+    ck_assert_int_eq(run_baton("explore"), 2);
+    ck_assert_int_eq(run_baton("explore baton.xml --faults 5"), 2);
+    ck_assert_int_eq(run_baton("explore baton.xml --seeds many"), 2);
+    ck_assert_int_eq(run_baton("explore none.xml"), 1);
+    ck_assert_int_eq(run_baton("explore baton.xml --group web"), 1);
+    ck_assert_msg(strstr(err, "mail") != NULL, "%s", err); /* lists the existing groups */
 }
 
-TEST(a_policy_that_does_not_load_is_said_with_its_line)
+TEST(policy_load_error_is_reported_with_its_line)
 {
     write_config("tests/policy/bad/no-such-edge.lua");
-    ck_assert_int_eq(baton("explore baton.xml"), 1);
-    ck_assert_msg(strstr(said, "no-such-edge.lua:14:") != NULL, "%s", said);
+    ck_assert_int_eq(run_baton("explore baton.xml"), 1);
+    ck_assert_msg(strstr(err, "no-such-edge.lua:14:") != NULL, "%s", err);
 }
 
-/* Long enough that it is still under way, whatever else this machine does. */
-TEST(an_interrupt_ends_it_and_its_workers)
+/* The search is large enough to still be running when the signal arrives, even on a busy
+ * machine. */
+TEST(interrupt_ends_the_search_and_its_workers)
 {
     pid_t pid;
     char byte;
     int alive[2];
 
     write_config("policies/postfix-floating-ip.lua");
-    ck_assert_int_eq(pipe(alive), 0); /* all of them have it open, until they end */
-    pid = begin("explore baton.xml --faults 4 --jobs 2");
+    ck_assert_int_eq(pipe(alive), 0); /* every worker inherits the write end until it exits */
+    pid = start_baton("explore baton.xml --faults 4 --jobs 2");
     close(alive[1]);
     while (access("out", F_OK) != 0) {
         sched_yield();
     }
-    /* Before the handler is there it ends by the signal itself, and so does the test. */
+    /* Wait for the SIGINT handler: an earlier signal would kill the process and fail the test. */
     ck_assert_int_eq(kill(pid, 0), 0);
     for (;;) {
         char path[64], list[256] = "";
@@ -293,13 +296,13 @@ TEST(an_interrupt_ends_it_and_its_workers)
         snprintf(path, sizeof path, "/proc/%d/task/%d/children", pid, pid);
         read_file(path, list, sizeof list);
         if (strchr(list, ' ') != NULL) {
-            break; /* it has children: the handler is there */
+            break; /* workers exist, so the handler is installed */
         }
         sched_yield();
     }
     ck_assert_int_eq(kill(pid, SIGINT), 0);
-    ck_assert_int_eq(end(pid), 130);
-    ck_assert_msg(strstr(out, "The search was interrupted before") != NULL, "%s%s", out, said);
+    ck_assert_int_eq(wait_for_baton(pid), 130);
+    ck_assert_msg(strstr(out, "The search was interrupted before") != NULL, "%s%s", out, err);
     ck_assert_int_eq(read(alive[0], &byte, 1), 0);
     close(alive[0]);
 }

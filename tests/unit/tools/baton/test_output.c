@@ -1,6 +1,6 @@
-/* What baton says of a group in every state that it can be in, above all what to do then: status in
- * a pipe and on a terminal, why, and check for Nagios and PRTG, all from the same answer of a
- * batond that is only that answer. */
+/* Tests baton's output, above all its advice, for every state of a group. A stub batond returns one
+ * canned response to `status` (in a pipe and on a terminal), `why`, and `check` for Nagios and
+ * PRTG. */
 #include "fixtures/cli_fixture.h"
 #include "unit.h"
 
@@ -16,10 +16,10 @@
 #include <unistd.h>
 
 static pid_t daemon_pid;
-static char out[1 << 17]; /* all that baton has said, without colours */
+static char out[1 << 17]; /* accumulated output, without escape sequences */
 static size_t used;
 
-/* ---- The states: parts of a group in JSON, with ' for ", and what must be said of each ---- */
+/* ---- Group states: JSON fragments (with ' for ") and the expected output ---- */
 
 #define SERVER01                                                                                   \
     "{'name':'server01','state':'Active','owns_group':true,'for_ms':60000,'healthy':'yes',"        \
@@ -33,9 +33,9 @@ static size_t used;
     "'status':'unknown','status_why':'sudo: no tty','status_for_ms':" for_ms "}]"
 #define UNSURE                                                                                     \
     "{'name':'server03','state':'Standby','healthy':'unsure','health_why':'login refused'}"
-#define SILENT     "{'name':'server03','state':'Unknown','status':'unknown','alive':false}"
-#define WELL       "'active_node':'server01','nodes':[" SERVER01 "," SERVER02 "]"
-#define HOLD(name) WELL ",'blocked':{'name':'" name "','why':'the reason','for_ms':5000}"
+#define SILENT           "{'name':'server03','state':'Unknown','status':'unknown','alive':false}"
+#define HEALTHY          "'active_node':'server01','nodes':[" SERVER01 "," SERVER02 "]"
+#define BLOCKED_BY(name) HEALTHY ",'blocked':{'name':'" name "','why':'the reason','for_ms':5000}"
 #define CHECK(outcome, detail)                                                                     \
     "{'title':'the share is there','outcome':'" outcome "','since':'x','for_ms':2000,"             \
     "'age_ms':1500,"                                                                               \
@@ -55,17 +55,17 @@ static size_t used;
     "','owns_group':true,'status':'running','resources':[{'name':'10.0.0.9','state':'running'},{'" \
     "name':'postfix','for_ms':45000," postfix "}]" more                                            \
     "},{'name':'b','status':'unknown','resources':[{'state':'stopped'},{'state':'stopped'}]}]"
-#define PEERS(more) WELL ",'peers':{'self':'server01'," more "}"
+#define PEERS(more) HEALTHY ",'peers':{'self':'server01'," more "}"
 
 static const struct {
-    const char *group, *says[6];
+    const char *group, *expected[6];
 } cases[] = {
-    {WELL,
+    {HEALTHY,
      {"mail runs on server01. server02 is ready. Nothing to do.\n", "* server01", "1 ok", "resting",
       "OK - mail runs on server01. server02 is ready. |", "epoch 7"}},
     {"'active_node':'','phase':'settling','nodes':[]",
-     {"UNKNOWN - mail is being checked. batond does not know yet who serves",
-      "the policy has not been asked yet"}},
+     {"UNKNOWN - mail is being checked. batond does not know yet which node serves",
+      "the policy has not been evaluated yet"}},
     {DOWN "'active_node':'','nodes':[" SERVER02 "]",
      {"CRITICAL - mail is DOWN for 10 s. server02 is ready. To see what Baton waits for"}},
     {DOWN "'active_node':'server01','nodes':[" DEAD("'answers':true") "]",
@@ -100,12 +100,14 @@ static const struct {
     {"'serves':'unsure','serves_why':'On a, postfix is stopped'," WITH_POSTFIX(
          "Active", "'state':'stopped'", ""),
      {"WARNING - mail may be DOWN. On a, postfix is stopped."}},
-    {WELL ",'move':{'kind':'evict','target':'server02'}",
-     {"WARNING - mail runs on server01. Baton is making sure that it has stopped on server02.",
+    {HEALTHY ",'move':{'kind':'evict','target':'server02'}",
+     {"WARNING - mail runs on server01. Baton is making sure that the service has stopped on "
+      "server02.",
       "evict on server02"}},
-    {WELL ",'move':{'kind':'evict','target':'server01'}", {"Baton is stopping it on server01."}},
+    {HEALTHY ",'move':{'kind':'evict','target':'server01'}", {"Baton is stopping it on server01."}},
     {WAITS("unconfirmed", "server01", "'status':'stopped','listener':'smtpd listens on port 25'"),
-     {"On server01, smtpd listens on port 25 and belongs to no resource.\nStop that process."}},
+     {"On server01, smtpd listens on port 25 and belongs to no resource that Baton manages.\nStop "
+      "that process."}},
     {UNSEEN("60001"),
      {"\n  the status check of server02 failed: sudo: no tty\n", "WARNING",
       "A failover would wait for you: Baton can't see what runs on server02."}},
@@ -121,7 +123,8 @@ static const struct {
     {"'active_node':'','blocked':{'name':'split-brain'},'nodes':["
      "{'name':'a','status':'running','resources':[{'name':'db','state':'running'}]},"
      "{'name':'b','status':'running','resources':[{'name':'db','state':'running'}]}]",
-     {"CRITICAL - mail runs TWICE, on a and b.", "\nStop it by hand on all but one"}},
+     {"CRITICAL - mail runs TWICE, on a and b.",
+      "\nStop the service by hand on all servers but one"}},
     {WAITS("unconfirmed", "server01", "'answers':false"),
      {"mail is DOWN for 10 s. server01 does not answer. server02 is ready.\n"
       "Is server01 off? Then: baton confirm-stopped mail server01 --reason \"how I know\"\n",
@@ -130,18 +133,20 @@ static const struct {
       "\"text\":\"mail is DOWN for 10 s. server01 does not answer.",
       "BLOCKED (unconfirmed) for 5 s"}},
     {WAITS("unconfirmed", "server01", "'answers':true"),
-     {"Baton can't see whether it runs on server01.",
+     {"Baton can't see whether the service runs on server01.",
       "\nIs it stopped on server01? Then: baton confirm-stopped"}},
     {"'served_by':'a','active_node':'a','blocked':{'name':'unconfirmed','node':'a'},'nodes':[{'"
      "name'"
      ":'a',"
      "'state':'Active','owns_group':true,'status':'unknown','answers':true}]",
-     {"mail runs on a. Baton can't stop it on a.\nRepair Baton's login there. To see how: baton "
+     {"mail runs on a. Baton can't stop it on a.\nRepair Baton's login to that server. To see how: "
+      "baton "
       "preflight mail\n"}},
     {DOWN
      "'active_node':'server01','nodes':[" DEAD("'answers':false") ",{'name':'server02','status':"
                                                                   "'unknown','answers':false}]",
-     {"CRITICAL - mail may be DOWN. No server answers. Is Baton's own machine cut off?"}},
+     {"CRITICAL - mail may be DOWN. No server answers. Has the machine that runs batond lost its "
+      "network?"}},
     {DOWN "'active_node':'server01','nodes':[" DEAD(
          "'answers':false") ",{'name':'server02','state':"
                             "'Degraded','maintenance':'disks'}]",
@@ -152,10 +157,11 @@ static const struct {
          "'answers':true") "]",
      {"mail is DOWN for 10 s. On server01, smtp fails. Baton is paused"}},
     {"'active_node':'server01','nodes':[" SERVER01 "," SILENT "],'peers':{'self':'server01'}",
-     {"WARNING - mail runs on server01. The Baton of server03 is silent. Is server03 on? There: "
+     {"WARNING - mail runs on server01. batond on server03 is not reporting. Is server03 on? "
+      "There: "
       "systemctl status batond"}},
     {"'blocked':{'name':'ask','node':'server02'},'nodes':[" SERVER02 "," SILENT "]",
-     {"The Baton of server03 is silent. server02 is ready.\nShall server02 take over?"}},
+     {"batond on server03 is not reporting. server02 is ready.\nShall server02 take over?"}},
     {DOWN "'active_node':'server01','nodes':[" DEAD("'answers':true,'blocked':'ask'") "," SERVER02
                                                                                       "]",
      {"server02 is ready.\nShall another server take over? Then: baton failover mail\n"}},
@@ -164,18 +170,20 @@ static const struct {
     {WAITS("ask", "server02", "'answers':true"),
      {"On server01, smtp fails. server02 is ready.\n"
       "Shall server02 take over? Then: baton failover mail --to server02\n"}},
-    {HOLD("policy") ",'policy':{'file':'mail.lua'}",
+    {BLOCKED_BY("policy") ",'policy':{'file':'mail.lua'}",
      {"the policy is broken: the reason.", "Correct mail.lua. Then: baton reload"}},
-    {HOLD("epoch"),
-     {"It can't fail over: a second batond may be at work, or the state is an old copy.\nIs this "
+    {BLOCKED_BY("epoch"),
+     {"The group can't fail over: a second batond may be running, or the state is an old copy.\nIs "
+      "this "
       "the only batond, with the right state? Then: baton resume mail\n"}},
-    {HOLD("epoch") ",'peers':{'self':'server01'}",
-     {"etcd may be an old copy, or another cluster.\nIs it the right etcd? Then: baton resume "
+    {BLOCKED_BY("epoch") ",'peers':{'self':'server01'}",
+     {"etcd may have been restored from an old copy, or be another cluster.\nIs it the right etcd? "
+      "Then: baton resume "
       "mail"}},
-    {HOLD("journal"),
-     {"It can't fail over: the reason.\nMake room on the disk of the state directory"}},
-    {HOLD("frozen"), {"This is a bug: keep the log and the journal"}},
-    {WELL ",'paused':true,'paused_why':'new disks'",
+    {BLOCKED_BY("journal"),
+     {"The group can't fail over: the reason.\nMake room on the disk of the state directory"}},
+    {BLOCKED_BY("frozen"), {"This is a bug: keep the log and the journal"}},
+    {HEALTHY ",'paused':true,'paused_why':'new disks'",
      {"mail runs on server01. Baton is paused and moves nothing (new disks).\n",
       "Is the work done? Then: baton resume mail", "WARNING"}},
     {"'served_by':'b','paused':true,'active_node':'a','nodes':[{'name':'a','status':'stopped'},{'"
@@ -183,28 +191,28 @@ static const struct {
      ":'running'}"
      "]",
      {"mail runs on b. Baton is paused"}},
-    {HOLD("epoch") ",'paused':true,'paused_why':'new disks'", {"PAUSED  new disks"}},
+    {BLOCKED_BY("epoch") ",'paused':true,'paused_why':'new disks'", {"PAUSED  new disks"}},
 
-    {WELL ",'move':{'kind':'failover','from':'server01','target':'server02','for_ms':1500,'why':"
-          "'smtp failed','steps':[" STEP("ok", ",'took_ms':20") "," STEP(
-              "failed", ",'detail':'exit 1'") "," STEP("running", ",'attempt':2") "]}",
+    {HEALTHY ",'move':{'kind':'failover','from':'server01','target':'server02','for_ms':1500,'why':"
+             "'smtp failed','steps':[" STEP("ok", ",'took_ms':20") "," STEP(
+                 "failed", ",'detail':'exit 1'") "," STEP("running", ",'attempt':2") "]}",
      {"failover from server01 to server02 for 1.5 s", "step 3: start postfix on server02",
       "attempt 2 of 3", "why: smtp failed", "on server02: exit 1",
       "Baton is moving it to server02. Nothing to do."}},
-    {WELL
+    {HEALTHY
      ",'why':[{'node':'server02','to':'FailingOver','reason':'server01 is healthy','again_in_ms':"
      "4000,'illegal':'the active node is not out'}]",
-     {"why it stays", "server02 -> FailingOver: server01 is healthy", "checked again in 4 s",
-      "not allowed now: the active node is not out"}},
-    {WELL ",'moves':{'count':2,'kept_ms':240000}",
-     {"2 unplanned moves within a day: a node that serves is kept for 4 min"}},
+     {"why the service does not move", "server02 -> FailingOver: server01 is healthy",
+      "checked again in 4 s", "not allowed now: the active node is not out"}},
+    {HEALTHY ",'moves':{'count':2,'damped_ms':240000}",
+     {"2 unplanned moves within a day: no automatic move away from a working node for 4 min"}},
 
-    {WELL ",'readiness':{'checks':[" CHECK("ok", "") "]}", {"ready  1 of 1 checks passed"}},
-    {WELL ",'readiness':{'checks':[" CHECK("ok", "") ",{'outcome':'unknown'}]}",
-     {"ready so far", "1 not made yet"}},
-    {WELL ",'readiness':{'checks':[" CHECK("unknown", "no answer") "]}",
-     {"not known to be ready", "server02: the share is there: no answer, for 2 s"}},
-    {WELL ",'readiness':{'checks':[" CHECK("unknown", "") "," CHECK("fail", "not mounted") "]}",
+    {HEALTHY ",'readiness':{'checks':[" CHECK("ok", "") "]}", {"ready  1 of 1 checks passed"}},
+    {HEALTHY ",'readiness':{'checks':[" CHECK("ok", "") ",{'outcome':'unknown'}]}",
+     {"ready so far", "1 not run yet"}},
+    {HEALTHY ",'readiness':{'checks':[" CHECK("unknown", "no answer") "]}",
+     {"failover readiness unknown", "server02: the share is there: no answer, for 2 s"}},
+    {HEALTHY ",'readiness':{'checks':[" CHECK("unknown", "") "," CHECK("fail", "not mounted") "]}",
      {"NOT READY", "0 of 2 checks passed", "To see what to do: baton preflight mail",
       "A failover may fail. The check \"the share is there\" failed on server02 1 s ago: not "
       "mounted."}},
@@ -213,59 +221,64 @@ static const struct {
      ",{'name':'server02','state':'Degraded','healthy':'no',"
      "'maintenance':'disks','maintenance_for_ms':18000000,'maintenance_forgotten':true}]",
      {"MAINTENANCE  server02 for 5 h", "baton maintenance mail server02 --end",
-      "WARNING - mail runs on server01. server02 is in maintenance for 5 h and may be forgotten."}},
+      "WARNING - mail runs on server01. server02 is in maintenance for 5 h: somebody may have "
+      "forgotten to end the maintenance."}},
 
-    {WELL ",'shadow':true", {"SHADOW  takes no action; nothing yet", "This batond is a shadow"}},
-    {WELL ",'shadow':true,'would':{'for_ms':2000,'text':'would fail over','ended':'the fence'}",
+    {HEALTHY ",'shadow':true",
+     {"SHADOW  takes no action; batond would not have moved", "This batond runs in shadow mode"}},
+    {HEALTHY ",'shadow':true,'would':{'for_ms':2000,'text':'would fail over','ended':'the fence'}",
      {"2 s ago it would fail over", "ended at: the fence"}},
-    {WELL ",'alerts':{'last':{'for_ms':2000,'text':'PRTG: down','result':'noted'},'standing':[1],"
-          "'wanted':'server02'}",
-     {"alarm  2 s ago: PRTG: down; noted; it waits for the policy"}},
-    {WELL ",'drill':{'phase':'stays'}",
-     {"drill  under way: it runs on the standby, and goes back"}},
-    {WELL ",'drill':{'planned':{'at':'2026-11-24T03:00:00Z','in_ms':60000,'why':'monthly'},'last':"
-          "{'ok':true,'for_ms':1000,'there_ms':12,'back_ms':9}}",
+    {HEALTHY ",'alerts':{'last':{'for_ms':2000,'text':'PRTG: down','result':'noted'},'firing':[1],"
+             "'wanted':'server02'}",
+     {"alarm  2 s ago: PRTG: down; noted; the policy has not acted on it yet"}},
+    {HEALTHY ",'drill':{'phase':'waiting'}",
+     {"drill  under way: the service runs on the standby, and will move back"}},
+    {HEALTHY
+     ",'drill':{'planned':{'at':'2026-11-24T03:00:00Z','in_ms':60000,'why':'monthly'},'last':"
+     "{'ok':true,'for_ms':1000,'failover_ms':12,'failback_ms':9}}",
      {"drill planned for 2026-11-24 03:00:00, in 1 min, monthly",
-      "last drill done, 1 s ago: no answer for 12 ms there, 9 ms back"}},
-    {WELL ",'drill':{'last':{'ok':false,'text':'server02 was not healthy'}}",
+      "last drill done, 1 s ago: outage of 12 ms in the failover, 9 ms in the failback"}},
+    {HEALTHY ",'drill':{'last':{'ok':false,'text':'server02 was not healthy'}}",
      {"last drill FAILED", "server02 was not healthy"}},
 
-    {PEERS("'told':false"), {"this is server01; the store has not answered yet"}},
-    {PEERS("'stranger':true"), {"the store names an active node that is not configured here"}},
-    {PEERS("'told':true,'decides':''"), {"the baton is free: each Baton decides for its own node"}},
-    {PEERS("'told':true,'decides':'server02','promised_for_ms':4000"),
-     {"the Baton of server02 decides", "takes no baton for 4 s"}},
+    {PEERS("'has_snapshot':false"), {"this is server01; etcd has not answered yet"}},
+    {PEERS("'unknown_owner':true"), {"etcd names an active node that is not configured here"}},
+    {PEERS("'has_snapshot':true,'owner':''"),
+     {"no node owns the group: each batond decides whether its node takes over"}},
+    {PEERS("'has_snapshot':true,'owner':'server02','consent_given_for_ms':4000"),
+     {"batond on server02 controls the group", "has promised not to take over for 4 s"}},
     {PEERS(
-         "'told':true,'decides':'server01','mine':true,'lease':{'proven_for_ms':4000,"
+         "'has_snapshot':true,'owner':'server01','mine':true,'lease':{'valid_for_ms':4000,"
          "'renewed_ago_ms':500,'store':'etcd1','renewals':9,'failures':1},'guardian':{'armed':true,"
          "'stops_in_ms':3000}"),
-     {"its own Baton decides",
-      "proven for 4 s more; renewed 500 ms ago at etcd1, 9 times and 1 failed",
-      "armed, stops it in 3 s unless batond renews it"}},
-    {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'error':'refused'},'guardian':{"
-           "'error':'it has ended'},'failsafe':{'serves':true,'vouched_ago_ms':100}"),
-     {"not proven any more; not renewed yet", "refused", "none: it has ended",
-      "server01 can't serve without its guardian", "all other nodes consented 100 ms ago"}},
-    {PEERS("'told':true,'decides':'server01','mine':true,'lease':{'refusal':'it is full'}"),
-     {"nothing can be written: it is full", "CRITICAL",
-      "It can't fail over, etcd takes no writes: it is full"}},
-    {PEERS("'told':true,'failsafe':{'asks':true,'error':'server02 is silent'}"),
-     {"the store is out of reach; asks the other nodes", "server02 is silent"}},
+     {"the local batond controls the group",
+      "valid for another 4 s; renewed 500 ms ago at etcd1, 9 renewals, 1 failed",
+      "armed, stops the service in 3 s unless batond renews the deadline"}},
+    {PEERS("'has_snapshot':true,'owner':'server01','mine':true,'lease':{'error':'refused'},'"
+           "guardian':{"
+           "'error':'it has ended'},'failsafe':{'serves':true,'consent_age_ms':100}"),
+     {"may have expired; not renewed yet", "refused", "none: it has ended",
+      "server01 can't serve without baton-guardian", "all other nodes consented 100 ms ago"}},
+    {PEERS("'has_snapshot':true,'owner':'server01','mine':true,'lease':{'refusal':'it is full'}"),
+     {"etcd rejects writes: it is full", "CRITICAL",
+      "The group can't fail over, etcd rejects writes: it is full"}},
+    {PEERS("'has_snapshot':true,'failsafe':{'requesting':true,'error':'server02 is silent'}"),
+     {"etcd is unreachable; asking the other nodes for consent", "server02 is silent"}},
 };
 
-/* ---- Other commands: what batond says, a line each, and what they make of it ---- */
+/* ---- Other commands: batond's response lines and the expected output ---- */
 
 #define EXAMPLE SOURCE_DIR "/tests/scenario/config/generic-unit.xml"
 #define ROW(kind, more)                                                                            \
     "{'id':1,'wall_ms':1700000000123,'group':'mail','node':'server01','kind':'" kind "'," more "}"
 #define ROWS                                                                                                                                                                                   \
-    "{'ok':true,'rows':[" ROW("step", "'step':'stop','name':'smtp','attempt':2,'outcome':'fail','text':'asked'") "," ROW("plan-begin", "'plan_kind':'failover','text':'smtp failed'") "," ROW( \
-        "plan-end",                                                                                                                                                                            \
-        "'plan_kind':'failover','outcome':'done','text':'in 2 s'") "," ROW("transition", "'from':'Active','to':'Degraded'") "," ROW("grant", "'epoch':8,'name':'5f0e'") "]}\n"
-#define ENDS "ends\n" /* in an answer: batond exits after it, and does not just hang up */
+    "{'ok':true,'rows':[" ROW("step", "'step':'stop','name':'smtp','attempt':2,'outcome':'fail','text':'asked'") "," ROW("move-begin", "'move_kind':'failover','text':'smtp failed'") "," ROW( \
+        "move-end",                                                                                                                                                                            \
+        "'move_kind':'failover','outcome':'done','text':'in 2 s'") "," ROW("transition", "'from':'Active','to':'Degraded'") "," ROW("grant", "'epoch':8,'name':'5f0e'") "]}\n"
+#define ENDS "ends\n" /* in a response: batond then exits instead of only closing */
 #define MOVE                                                                                       \
-    "{'event':'plan','kind':'failover','group':'mail','from':'server01','target':'server02'}\n"    \
-    "{'event':'passed-on','group':'mail','decides':'server02'}\n"                                  \
+    "{'event':'move','kind':'failover','group':'mail','from':'server01','target':'server02'}\n"    \
+    "{'event':'forwarded','group':'mail','owner':'server02'}\n"                                    \
     "{'event':'answer','text':'server02 would'}\n"                                                 \
     "{'event':'step','step':0,'steps':2,'status':'running','what':'stop','node':'server01'}\n"     \
     "{'event':'step','step':0,'steps':2,'status':'failed','what':'stop','node':'server01','"       \
@@ -273,12 +286,12 @@ static const struct {
     "'attempts':3,'took_ms':5,'detail':'exit 1'}\n"                                                \
     "{'notice':'completed','text':'all of it'}\n"
 
-#define NO_TIME(option) option ": there is no such date or time; say "
+#define NO_TIME(option) option ": there is no such date or time; give "
 
 static const struct {
     const char *command, *answer;
-    int columns; /* of its terminal; 0: a pipe */
-    const char *says[6];
+    int columns; /* terminal width; 0 for a pipe */
+    const char *expected[6];
 } commands[] = {
     {"history mail",
      ROWS,
@@ -288,7 +301,7 @@ static const struct {
     {"history mail --follow",
      ROWS,
      0,
-     {"2023-11-14 22:13:20.123  mail", "batond has ended; the service has not"}},
+     {"2023-11-14 22:13:20.123  mail", "batond has ended; the service keeps running"}},
     {"history mail --format csv", ROWS, 0, {"server01,stop,2,smtp,,,,fail,,asked"}},
     {"status mail --watch",
      "{'ok':true}\n{'event':'probe','time':'noon','group':'mail','node':'server01','text':'smtp "
@@ -296,13 +309,16 @@ static const struct {
      "{'event':'notice','notice':'blocked','time':'noon','group':'mail','text':'no fence'}\n",
      0,
      {"noon mail probe server01: smtp fail", "noon mail blocked: no fence", "batond still runs"}},
-    {"status mail --watch", "{'ok':true}\n" ENDS, 0, {"batond has ended; the service has not"}},
+    {"status mail --watch",
+     "{'ok':true}\n" ENDS,
+     0,
+     {"batond has ended; the service keeps running"}},
     {"status mail", "", 0, {"batond still runs"}},
     {"status mail", ENDS, 0, {"batond has ended before it answered"}},
     {"failover mail --wait",
      MOVE "{'ok':true,'active_node':'server02','epoch':8,'took_ms':2000}\n",
      0,
-     {"failover of mail from server01 to server02", "is passed on to the Baton of server02",
+     {"failover of mail from server01 to server02", "was forwarded to batond on server02",
       "answer: server02 would", "1. stop on server01, attempt 2 of 3, 5 ms: exit 1",
       "completed: all of it", "server02 owns mail now, epoch 8, after 2 s"}},
     {"failover mail --wait",
@@ -312,13 +328,13 @@ static const struct {
     {"failover mail --wait",
      MOVE,
      200,
-     {"batond still runs, and what has begun goes on. See: baton status mail"}},
+     {"batond still runs, and any operation in progress continues. See: baton status mail"}},
     {"failover mail",
-     "{'ok':true,'passed_on':true,'decides':'server02'}\n",
+     "{'ok':true,'forwarded':true,'owner':'server02'}\n",
      0,
-     {"the move of mail is passed on to the Baton of server02; follow it with"}},
+     {"the move of mail was forwarded to batond on server02; follow it with"}},
     {"pause mail",
-     "{'ok':true,'passed_on':true,'text':'the group is paused on all nodes'}\n",
+     "{'ok':true,'forwarded':true,'text':'the group is paused on all nodes'}\n",
      0,
      {"mail: the group is paused on all nodes"}},
     {"pause mail",
@@ -326,28 +342,28 @@ static const struct {
      1,
      {"the store does not answer"}},
     {"failover mail",
-     "{'ok':true,'passed_on':true}\n",
+     "{'ok':true,'forwarded':true}\n",
      0,
-     {"the move of mail is passed on to all Batons; follow it with"}},
+     {"the move of mail was forwarded to all peers; follow it with"}},
     {"token list",
      "{'ok':true,'api':{'listens':true,'address':'::1','port':7443,'certificate':'/"
      "none'},'tokens':["
-     "{'name':'ann','role':'operator','made':'2026-01-02T03:04:05Z'}]}\n",
+     "{'name':'ann','role':'operator','created':'2026-01-02T03:04:05Z'}]}\n",
      0,
      {"Web page and API: https://[::1]:7443", "ann", "operator", "2026-01-02", "never"}},
     {"token list",
      "{'ok':true,'api':{},'tokens':[]}\n",
      0,
-     {"No API and no web page", "Nobody has a token: baton token add"}},
+     {"No API and no web page", "There are no tokens. To create one: baton token add"}},
     {"token add ann --role operator --expires 90d",
      "{'ok':true,'token':'t0k'}\n",
      200,
-     {"t0k", "it is not shown again. ann may act with it"}},
+     {"t0k", "it is not shown again. It gives ann operator access"}},
     {"hooks --config " EXAMPLE,
      "",
      80,
-     {"blocked       no move until somebody decides",
-      "or batond itself stood\r\n              still"}},
+     {"blocked       the group is blocked until an operator decides",
+      "renewed again, or failsafe\r\n              begins"}},
     {"complete failover --config " EXAMPLE " l", "", 0, {"licences"}},
     {"complete failover --config=" EXAMPLE " licences --to s", "", 0, {"server01", "server02"}},
     {"complete status -- m",
@@ -366,25 +382,25 @@ static const struct {
     {"token frobnicate", "", 0, {"see: baton token --help"}},
     {"help token add", "", 0, {"usage: baton token add NAME"}},
     {"status --wach", "", 0, {"--wach: there is no such option"}},
-    {"status --watch=no", "", 0, {"--watch=no: it takes no value"}},
-    {"history --since", "", 0, {"--since: its value is missing"}},
+    {"status --watch=no", "", 0, {"--watch=no: the option takes no value"}},
+    {"history --since", "", 0, {"--since: the option needs a value"}},
     {"history --since 1h --until 2h", "", 0, {"--since 1h is later than --until 2h"}},
-    {"token add ann", "", 0, {"which role? --role observer can read"}},
+    {"token add ann", "", 0, {"--role is required: observer can only read"}},
     {"token add ann --role observer --expires 2020-01-01", "", 0, {"must be in the future"}},
     {"token add ann --role observer --expires 2027-02-30",
      "",
      0,
      {NO_TIME("--expires 2027-02-30")}},
-    {"drill mail --at 2027-02-30", "", 0, {NO_TIME("--at 2027-02-30"), "say 03:00, +2h or 20"}},
-    {"history --since 2026-02-30", "", 0, {NO_TIME("--since 2026-02-30"), "say how long ago"}},
+    {"drill mail --at 2027-02-30", "", 0, {NO_TIME("--at 2027-02-30"), "give 03:00, +2h or 20"}},
+    {"history --since 2026-02-30", "", 0, {NO_TIME("--since 2026-02-30"), "give how long ago"}},
     {"history --until 2026-04-31T00:00", "", 0, {NO_TIME("--until 2026-04-31T00:00")}},
 };
 
-/* ---- A batond that has one answer ---------------------------------------------------------- */
+/* ---- A stub batond with one canned response ---- */
 
 #define HTTP_OK "HTTP/1.0 200 OK\r\n\r\n"
 
-static void serve(int listener, const char *answer)
+static void serve_response(int listener, const char *answer)
 {
     char request[4096];
 
@@ -395,7 +411,7 @@ static void serve(int listener, const char *answer)
         bool health = len > 0 && memmem(request, (size_t)len, "/healthz", 8) != NULL;
         const char *text = health ? HTTP_OK "{\"ok\":true}\n" : answer;
 
-        /* It also ends when the history is followed. */
+        /* The stub also exits on the follow-up request of `history --follow`. */
         if ((health && strstr(answer, ENDS) != NULL) ||
             (len > 0 && (memmem(request, (size_t)len, "after=", 6) != NULL ||
                          write(fd, text, strlen(text)) < 0))) {
@@ -405,7 +421,7 @@ static void serve(int listener, const char *answer)
     }
 }
 
-static void answer_with(const char *head, const char *text)
+static void start_stub_daemon(const char *head, const char *text)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -421,14 +437,14 @@ static void answer_with(const char *head, const char *text)
     daemon_pid = fork();
     ck_assert_int_ge(daemon_pid, 0);
     if (daemon_pid == 0) {
-        serve(listener, answer);
+        serve_response(listener, answer);
     }
     close(listener);
 }
 
 static void set_up(void)
 {
-    cli_up();
+    cli_set_up();
     used = 0;
 }
 
@@ -436,20 +452,20 @@ static void tear_down(void)
 {
     kill(daemon_pid, SIGKILL);
     waitpid(daemon_pid, NULL, 0);
-    cli_down();
+    cli_tear_down();
 }
 
-/* ---- What is said --------------------------------------------------------------------------- */
+/* ---- Tests ---- */
 
-/* Run `baton WORDS…`, on a terminal of so many columns or, with 0, in a pipe. What is said on a
- * terminal is found as in a pipe. */
-static void ask(int columns, const char *words)
+/* Runs `baton WORDS…` on a terminal of width `columns`, or in a pipe if 0, and appends the output
+ * to `out` without escape sequences. */
+static void run_baton(int columns, const char *words)
 {
     bool escape = false;
     const char *at;
 
     if (columns > 0) {
-        cli_run_on(columns, words);
+        cli_run_on_tty(columns, words);
     } else {
         cli_run(words);
     }
@@ -459,25 +475,25 @@ static void ask(int columns, const char *words)
             escape = true;
         } else if (!escape) {
             out[used++] = *at;
-        } else if (isalpha((unsigned char)*at)) { /* the end of any sequence, not of colours only */
+        } else if (isalpha((unsigned char)*at)) { /* a letter ends any escape sequence */
             escape = false;
         }
     }
     out[used] = '\0';
 }
 
-static void check_said(const char *const *says)
+static void assert_output(const char *const *expected)
 {
     int i;
 
-    for (i = 0; i < 6 && says[i] != NULL; i++) {
-        ck_assert_msg(strstr(out, says[i]) != NULL, "not said: %s\n%s", says[i], out);
+    for (i = 0; i < 6 && expected[i] != NULL; i++) {
+        ck_assert_msg(strstr(out, expected[i]) != NULL, "output lacks: %s\n%s", expected[i], out);
     }
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST_EACH(each_state_is_told_with_what_to_do, COUNT(cases))
+TEST_EACH(each_state_is_shown_with_advice, COUNT(cases))
 {
     const char *group = cases[_i].group;
     char answer[8192];
@@ -488,27 +504,27 @@ TEST_EACH(each_state_is_told_with_what_to_do, COUNT(cases))
         "'group':{'name':'mail','epoch':7,'serves':'yes','served_by':'server01',%s}}"
         "\n",
         group, group);
-    answer_with(HTTP_OK, answer);
-    ask(0, "status mail");
-    ask(400, "status mail");
-    ask(0, "why mail");
-    ask(0, "check mail");
-    ask(0, "check mail --format prtg");
-    check_said(cases[_i].says);
+    start_stub_daemon(HTTP_OK, answer);
+    run_baton(0, "status mail");
+    run_baton(400, "status mail");
+    run_baton(0, "why mail");
+    run_baton(0, "check mail");
+    run_baton(0, "check mail --format prtg");
+    assert_output(cases[_i].expected);
 }
 
-TEST_EACH(each_answer_is_told_in_words, COUNT(commands))
+TEST_EACH(each_response_is_rendered_as_text, COUNT(commands))
 {
-    answer_with(HTTP_OK, commands[_i].answer);
-    ask(commands[_i].columns, commands[_i].command);
-    check_said(commands[_i].says);
+    start_stub_daemon(HTTP_OK, commands[_i].answer);
+    run_baton(commands[_i].columns, commands[_i].command);
+    assert_output(commands[_i].expected);
 }
 
-TEST(only_a_group_has_a_why)
+TEST(only_group_commands_suggest_baton_why)
 {
-    answer_with(HTTP_OK, "{'ok':false,'error':{'code':'refused','text':'not now'}}\n");
-    ask(0, "token add ann --role observer");
+    start_stub_daemon(HTTP_OK, "{'ok':false,'error':{'code':'refused','text':'not now'}}\n");
+    run_baton(0, "token add ann --role observer");
     ck_assert_str_eq(out, "baton: refused: not now\n");
-    ask(0, "pause mail");
-    ck_assert_ptr_nonnull(strstr(out, "what to do: baton why mail\n"));
+    run_baton(0, "pause mail");
+    ck_assert_ptr_nonnull(strstr(out, "state and advice: baton why mail\n"));
 }

@@ -1,5 +1,4 @@
-/* `baton preflight` and `baton cluster` as a person or a script meets them, on
- * tests/unit/fixtures/preflight.lua. */
+/* Tests `baton preflight` and `baton cluster` with the policy tests/unit/fixtures/preflight.lua. */
 #include "fixtures/cli_fixture.h"
 #include "live/journal/journal.h"
 #include "unit.h"
@@ -16,8 +15,8 @@
 #include <time.h>
 #include <unistd.h>
 
-/* <set>s of the policy, and what else is in the configuration. */
-static void configure_group(const char *sets, const char *elements)
+/* Writes baton.xml. `sets` goes into <policy>, `elements` into <group>. */
+static void write_config_with(const char *sets, const char *elements)
 {
     char text[2048];
 
@@ -31,28 +30,28 @@ static void configure_group(const char *sets, const char *elements)
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"><ssh port=\"1\"/></node>\n"
         "</group></baton>\n",
         cli_path(""), sets, elements);
-    cli_put("baton.xml", text);
+    cli_write_file("baton.xml", text);
 }
 
-static void configure(const char *sets)
+static void write_config(const char *sets)
 {
-    configure_group(sets, "");
+    write_config_with(sets, "");
 }
 
-static void up(void)
+static void set_up(void)
 {
-    cli_up();
+    cli_set_up();
     unsetenv("BATON_SOCKET");
     ck_assert_int_eq(mkdir(cli_path("share"), 0700), 0);
     ck_assert_int_eq(mkdir(cli_path("hooks"), 0700), 0);
-    configure("");
+    write_config("");
 }
 
-/* ---- What no node can say ---------------------------------------------------------------- */
+/* ---- Recorded explorations and drills ---- */
 
-/* The policy of these tests does not survive it. Where nobody is to know, a second of the search is
- * enough, and its record is changed. */
-static void explore(bool well)
+/* Runs `baton explore`, which this policy fails. If `passed`, explores for only a second and then
+ * edits the record to show success. */
+static void run_explore(bool passed)
 {
     char line[768];
 
@@ -60,8 +59,8 @@ static void explore(bool well)
         line, sizeof line,
         "cd '%s' && '%s' explore baton.xml --seeds 1 --faults 1 --depth 1 >/dev/null 2>&1 %s",
         cli_path(""), BATON_PATH,
-        well ? "--time 1; sed -i 's/\"failed\": true/\"failed\": false/' state/explored/mail.json"
-             : "; [ $? = 1 ]");
+        passed ? "--time 1; sed -i 's/\"failed\": true/\"failed\": false/' state/explored/mail.json"
+               : "; [ $? = 1 ]");
     ck_assert_int_eq(system(line), 0); /* NOLINT(bugprone-command-processor,cert-env33-c) */
 }
 
@@ -72,8 +71,8 @@ static void on_recorded(void *arg, int64_t seq, const struct baton_error *failed
     *(bool *)arg = true;
 }
 
-/* A failback that ended well so long ago, in the journal. */
-static void drill(int64_t age_ms)
+/* Writes a successful failback into the journal, dated `age_ms` ago. */
+static void record_drill(int64_t age_ms)
 {
     struct event_base *base = event_base_new();
     struct journal_setup setup = {
@@ -97,7 +96,7 @@ static void drill(int64_t age_ms)
 
     clock_gettime(CLOCK_REALTIME, &now);
     ck_assert_msg(journal_open(&setup, &journal, &error) == BATON_OK, "%s", error.text);
-    journal_record(
+    journal_queue_record_write(
         journal, "mail", &group, &record, 1, 1, (int64_t)now.tv_sec * 1000 - age_ms, on_recorded,
         &done);
     journal_close(journal);
@@ -105,23 +104,23 @@ static void drill(int64_t age_ms)
     event_base_free(base);
 }
 
-static void make_facts(void)
+static void record_exploration_and_drill(void)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
-    explore(true);
-    drill(5 * 3600000);
+    run_explore(true);
+    record_drill(5 * 3600000);
 }
 
 /* ---- Text -------------------------------------------------------------------------------- */
 
-FIXTURE(.set_up = up, .tear_down = cli_down)
+FIXTURE(.set_up = set_up, .tear_down = cli_tear_down)
 
-TEST(all_is_so)
+TEST(all_checks_pass)
 {
-    make_facts();
-    cli_run(cli_here("preflight mail"));
-    cli_ends(0);
-    cli_says(
+    record_exploration_and_drill();
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(0);
+    cli_expect(
         "mail  17 of 17 passed\n\ngroup  server01  server02  \n"
         " ok                        there are two servers or more: 2 servers: server01, server02\n"
         " ok                        the clients' address is not a server's own address: "
@@ -133,193 +132,195 @@ TEST(all_is_so)
         "         ok        ok      share: it is\n"
         " ok                        share-same: it is\n"
         "         ok        ok      probes: it is\n"
-        " ok                        it is decided what happens to a server that is out of reach: "
-        "hold: nothing moves until you confirm that it is off (baton confirm-stopped)\n"
-        " ok                        the policy was explored as it is now: on 20");
-    cli_says(" ok                        a planned move was tried not long ago: 5 h ago\n");
-    cli_says_not("do this");
-    cli_says_not("\033");
+        " ok                        the handling of an unreachable server is configured: "
+        "no fence: a failover waits until you confirm that the server is off (baton "
+        "confirm-stopped)\n"
+        " ok                        the current policy was tested with baton explore: simulation "
+        "dated "
+        "20");
+    cli_expect(" ok                        a planned move was tested recently: 5 h ago\n");
+    cli_expect_not("do this");
+    cli_expect_not("\033");
 }
 
-TEST(what_is_not_so_has_its_advice)
+TEST(failed_and_unknown_checks_have_advice)
 {
-    make_facts();
-    cli_put("share/no-own-server02", "");
-    cli_put("share/blind-whole", "");
-    cli_run(cli_here("preflight mail"));
-    cli_ends(1);
-    cli_says("mail  15 of 17 passed, 1 failed, 1 unknown\n");
-    cli_says("         ok        NO      the thing is there\n"
-             "                           server02: it says \"no\" & <no>\n"
-             "                           do this: put it there\n"
-             "  ?                        all is well\n"
-             "                           nobody can see it\n"
-             "                           do this: open your eyes\n");
+    record_exploration_and_drill();
+    cli_write_file("share/no-own-server02", "");
+    cli_write_file("share/blind-whole", "");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(1);
+    cli_expect("mail  15 of 17 passed, 1 failed, 1 unknown\n");
+    cli_expect("         ok        NO      the thing is there\n"
+               "                           server02: it says \"no\" & <no>\n"
+               "                           do this: put it there\n"
+               "  ?                        all is well\n"
+               "                           nobody can see it\n"
+               "                           do this: open your eyes\n");
 }
 
-TEST(advice_for_two_is_given_once)
+TEST(identical_advice_is_printed_once)
 {
-    cli_put("share/no-own-server01", "");
-    cli_put("share/no-own-server02", "");
-    cli_run(cli_here("preflight mail"));
-    cli_says("         NO        NO      the thing is there\n"
-             "                           server01: it says \"no\" & <no>\n"
-             "                           do this: put it there\n"
-             "                           server02: it says \"no\" & <no>\n"
-             " ok                        all is well");
+    cli_write_file("share/no-own-server01", "");
+    cli_write_file("share/no-own-server02", "");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect("         NO        NO      the thing is there\n"
+               "                           server01: it says \"no\" & <no>\n"
+               "                           do this: put it there\n"
+               "                           server02: it says \"no\" & <no>\n"
+               " ok                        all is well");
 }
 
 TEST(a_terminal_gets_signs_and_progress)
 {
-    cli_put("share/no-whole", "");
-    cli_run_on(120, cli_here("preflight mail"));
-    cli_ends(1);
-    cli_says("\r\033[K\033[33m▸\033[0m 1 of 17  ");
-    cli_says("\r\033[K\033[33m▸\033[0m 17 of 17  ");
-    cli_says("\033[32m ✓ \033[0m");
-    cli_says("\033[31m ✗ \033[0m");
+    cli_write_file("share/no-whole", "");
+    cli_run_on_tty(120, cli_add_config("preflight mail"));
+    cli_expect_exit(1);
+    cli_expect("\r\033[K\033[33m▸\033[0m 1 of 17  ");
+    cli_expect("\r\033[K\033[33m▸\033[0m 17 of 17  ");
+    cli_expect("\033[32m ✓ \033[0m");
+    cli_expect("\033[31m ✗ \033[0m");
 }
 
-/* What is unknown because the node is not reached needs no words of its own. */
-TEST(a_node_that_is_not_reached_says_so_once)
+/* Checks that are unknown only because the node is unreachable get no explanation of their own. */
+TEST(unreachable_node_is_reported_once)
 {
-    cli_put("share/no-reached-server02", "");
-    cli_put("share/blind-own-server02", "");
-    cli_put("share/blind-whole", "");
-    cli_run(cli_here("preflight mail"));
-    cli_ends(1);
-    cli_says("         ok         ?      the thing is there\n"
-             "  ?                        all is well\n"
-             "                           nobody can see it\n"
-             "                           do this: open your eyes\n"
-             "         ok        NO      it is reached, by this policy's own word\n"
-             "                           server02: it says \"no\" & <no>\n");
+    cli_write_file("share/no-reached-server02", "");
+    cli_write_file("share/blind-own-server02", "");
+    cli_write_file("share/blind-whole", "");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(1);
+    cli_expect("         ok         ?      the thing is there\n"
+               "  ?                        all is well\n"
+               "                           nobody can see it\n"
+               "                           do this: open your eyes\n"
+               "         ok        NO      it is reached, by this policy's own word\n"
+               "                           server02: it says \"no\" & <no>\n");
 }
 
-/* ---- Facts ------------------------------------------------------------------------------- */
+/* ---- Checks of explorations, fences and drills ---- */
 
-TEST(without_facts_it_is_unknown)
+TEST(checks_are_unknown_without_an_exploration_or_a_drill)
 {
-    cli_run(cli_here("preflight mail"));
-    cli_ends(1);
-    cli_says("  ?                        the policy was explored as it is now\n"
-             "                           never explored; run baton explore\n"
-             "                           do this: baton explore ");
-    cli_says("  ?                        a planned move was tried not long ago\n"
-             "                           no planned move is in the journal\n"
-             "                           do this: at a quiet hour: baton drill mail --wait\n");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(1);
+    cli_expect("  ?                        the current policy was tested with baton explore\n"
+               "                           never explored; run baton explore\n"
+               "                           do this: run baton explore ");
+    cli_expect("  ?                        a planned move was tested recently\n"
+               "                           no planned move is in the journal\n"
+               "                           do this: test a move at a quiet hour: baton drill mail "
+               "--wait\n");
 }
 
-TEST(another_group_than_was_explored)
+TEST(group_changed_since_exploration_fails_the_check)
 {
-    make_facts();
-    configure("<set name=\"other\" value=\"1\"/>");
-    cli_run(cli_here("preflight mail"));
-    cli_ends(1);
-    cli_says(
-        " NO                        the policy was explored as it is now\n"
-        "                           policy or group have changed since they were explored on ");
+    record_exploration_and_drill();
+    write_config("<set name=\"other\" value=\"1\"/>");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(1);
+    cli_expect(" NO                        the current policy was tested with baton explore\n"
+               "                           the policy or the group has changed since baton explore "
+               "last ran, on ");
 }
 
-TEST(what_was_explored_and_failed)
+TEST(failed_exploration_fails_the_check)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
-    explore(false);
-    cli_run(cli_here("preflight mail"));
-    cli_ends(1);
-    cli_says(" NO                        the policy was explored as it is now\n"
-             "                           explored on 20");
-    cli_says(", and it failed: unsafe-start: service was started on ");
+    run_explore(false);
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(1);
+    cli_expect(" NO                        the current policy was tested with baton explore\n"
+               "                           the exploration on 20");
+    cli_expect(" failed: unsafe-start: service was started on ");
 }
 
-TEST(a_fence_without_a_program)
+TEST(fence_hook_needs_an_enabled_program)
 {
-    configure_group("", "<fence kind=\"hook\"/>");
-    cli_run(cli_here("preflight mail"));
-    cli_says(
-        " NO                        it is decided what happens to a server that is out of reach\n"
-        "                           fence: but no program can be run in ");
-    cli_says("do this: put a program that switches the server off into ");
+    write_config_with("", "<fence kind=\"hook\"/>");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect(" NO                        the handling of an unreachable server is configured\n"
+               "                           the fence would fail: no program can be run in ");
+    cli_expect("do this: put a program that switches the server off into ");
     ck_assert_int_eq(mkdir(cli_path("hooks/fence.d"), 0700), 0);
-    cli_put("hooks/fence.d/10-off.disabled", "");
+    cli_write_file("hooks/fence.d/10-off.disabled", "");
     chmod(cli_path("hooks/fence.d/10-off.disabled"), 0755);
-    cli_run(cli_here("preflight mail"));
-    cli_says("fence: but no program can be run in ");
-    cli_put("hooks/fence.d/10-off", "");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect("the fence would fail: no program can be run in ");
+    cli_write_file("hooks/fence.d/10-off", "");
     chmod(cli_path("hooks/fence.d/10-off"), 0755);
-    cli_run(cli_here("preflight mail"));
-    cli_says(
-        " ok                        it is decided what happens to a server that is out of reach: "
-        "fence, then the service moves: hook fence\n");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect(" ok                        the handling of an unreachable server is configured: "
+               "the server is fenced, then the service moves: hook fence\n");
 }
 
 TEST(a_level_that_ends_no_writes_is_no_fence)
 {
     const char *level = "<set name=\"clients_only\" value=\"true\"/>";
 
-    configure(level);
-    cli_run(cli_here("preflight mail"));
-    cli_says(
-        " NO                        it is decided what happens to a server that is out of reach\n"
-        "                           nothing moves: \"no clients\" only takes the clients away");
-    configure_group(level, "<fence kind=\"hook\"/>");
-    cli_run(cli_here("preflight mail"));
-    cli_says("fence: but no program can be run in ");
+    write_config(level);
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect(" NO                        the handling of an unreachable server is configured\n"
+               "                           no automatic failover: \"no clients\" only redirects "
+               "the clients");
+    write_config_with(level, "<fence kind=\"hook\"/>");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect("the fence would fail: no program can be run in ");
     ck_assert_int_eq(mkdir(cli_path("hooks/fence.d"), 0700), 0);
-    cli_put("hooks/fence.d/10-off", "");
+    cli_write_file("hooks/fence.d/10-off", "");
     chmod(cli_path("hooks/fence.d/10-off"), 0755);
-    cli_run(cli_here("preflight mail"));
-    cli_says("fence, then the service moves: hook fence\n");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect("the server is fenced, then the service moves: hook fence\n");
 }
 
-TEST(a_drill_of_long_ago)
+TEST(old_drill_fails_the_check)
 {
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
-    drill(91 * (int64_t)86400000);
-    cli_run(cli_here("preflight mail"));
-    cli_says(" NO                        a planned move was tried not long ago\n"
-             "                           91 days ago\n");
+    record_drill(91 * (int64_t)86400000);
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect(" NO                        a planned move was tested recently\n"
+               "                           91 days ago\n");
 }
 
-/* ---- Trouble ----------------------------------------------------------------------------- */
+/* ---- Errors ---- */
 
-TEST(a_check_that_is_wrong_is_unknown)
+TEST(check_with_a_script_error_is_unknown)
 {
-    configure("<set name=\"broken\" value=\"true\"/>");
-    cli_run(cli_here("preflight mail"));
-    cli_ends(1);
-    cli_says("          ?         ?      wrong\n");
-    cli_says("preflight.lua:");
-    cli_says("do this: correct the check: this is a mistake in its script\n");
+    write_config("<set name=\"broken\" value=\"true\"/>");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(1);
+    cli_expect("          ?         ?      wrong\n");
+    cli_expect("preflight.lua:");
+    cli_expect("do this: correct the check: its script has an error\n");
 }
 
-TEST(what_can_not_be_used_is_2)
+TEST(bad_arguments_or_configuration_exit_with_2)
 {
-    cli_run(cli_here("preflight other"));
-    cli_ends(2);
-    cli_says("there is no group other");
-    cli_put("baton.xml", "<baton>");
-    cli_run(cli_here("preflight mail"));
-    cli_ends(2);
-    cli_run(cli_here("preflight a b"));
-    cli_ends(2);
+    cli_run(cli_add_config("preflight other"));
+    cli_expect_exit(2);
+    cli_expect("there is no group other");
+    cli_write_file("baton.xml", "<baton>");
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(2);
+    cli_run(cli_add_config("preflight a b"));
+    cli_expect_exit(2);
 }
 
-TEST(an_interrupt_ends_it)
+TEST(interrupt_ends_the_preflight)
 {
     struct cli cli;
 
-    cli_put("share/slow-own-server01", "");
-    cli = cli_begin(cli_here("preflight mail"));
-    cli_wait_for("share/began");
+    cli_write_file("share/slow-own-server01", "");
+    cli = cli_begin(cli_add_config("preflight mail"));
+    cli_wait_for_file("share/began");
     kill(cli.pid, SIGINT);
     cli_end(&cli);
-    cli_ends(1);
-    cli_says("stopped after ");
+    cli_expect_exit(1);
+    cli_expect("stopped after ");
 }
 
-/* A Baton on every node: each looks at its own. */
-TEST(among_peers_only_this_node)
+/* In peer mode each node checks only itself. */
+TEST(peer_checks_only_the_local_node)
 {
     char text[2048];
 
@@ -335,31 +336,32 @@ TEST(among_peers_only_this_node)
         "<node name=\"server01\" address=\"127.0.0.1\" priority=\"1\"/>\n"
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"/></group></baton>\n",
         cli_path(""));
-    cli_put("baton.xml", text);
-    make_facts();
-    cli_run(cli_here("preflight mail"));
-    cli_ends(1); /* no etcd runs */
-    cli_says("mail  13 of 17 passed, 1 failed, 3 unknown\n\ngroup  server02  \n");
-    cli_says("etcd has not listed its members");
-    cli_says(" ok              the policy was explored as it is now: on 20");
-    cli_says("can't stop the service, so two could write to the share");
-    cli_says_not("confirm-stopped");
-    cli_run(cli_here("cluster mail"));
-    cli_ends(0);
-    cli_says("server01  127.0.0.1  1         primary  only its own Baton knows");
-    cli_says("server02  127.0.0.2  2         standby  server02 has one");
+    cli_write_file("baton.xml", text);
+    record_exploration_and_drill();
+    cli_run(cli_add_config("preflight mail"));
+    cli_expect_exit(1); /* no etcd runs */
+    cli_expect("mail  13 of 17 passed, 1 failed, 3 unknown\n\ngroup  server02  \n");
+    cli_expect("etcd has not listed its members");
+    cli_expect(
+        " ok              the current policy was tested with baton explore: simulation dated 20");
+    cli_expect("can't stop the service, so two servers could write to the share");
+    cli_expect_not("confirm-stopped");
+    cli_run(cli_add_config("cluster mail"));
+    cli_expect_exit(0);
+    cli_expect("server01  127.0.0.1  1         primary  known only to that server's batond");
+    cli_expect("server02  127.0.0.2  2         standby  server02 has one");
 }
 
-/* ---- For machines ------------------------------------------------------------------------ */
+/* ---- JSON ---- */
 
-TEST(json_is_the_contract)
+TEST(json_has_stable_keys)
 {
     json_t *result, *checks, *check;
 
-    make_facts();
-    cli_put("share/no-own-server02", "");
-    cli_run(cli_here("preflight --json"));
-    cli_ends(1);
+    record_exploration_and_drill();
+    cli_write_file("share/no-own-server02", "");
+    cli_run(cli_add_config("preflight --json"));
+    cli_expect_exit(1);
     result = json_loads(cli_out, 0, NULL);
     ck_assert_ptr_nonnull(result);
     check = json_array_get(json_object_get(result, "groups"), 0);
@@ -383,23 +385,23 @@ TEST(json_is_the_contract)
 
 /* ---- baton cluster ----------------------------------------------------------------------- */
 
-TEST(the_servers)
+TEST(cluster_lists_the_servers)
 {
-    cli_run(cli_here("cluster mail"));
-    cli_ends(0);
-    cli_says(
-        "mail  10.9.0.100/24  (batond was not asked: the roles are those of the configuration)\n"
+    cli_run(cli_add_config("cluster mail"));
+    cli_expect_exit(0);
+    cli_expect(
+        "mail  10.9.0.100/24  (no status from batond: the roles are taken from the configuration)\n"
         "SERVER    ADDRESS    PRIORITY  ROLE     THING             LUCK\n"
         "server01  127.0.0.1  1         primary  server01 has one  none\n"
         "server02  127.0.0.2  2         standby  server02 has one  can't say\n");
 }
 
-TEST(the_servers_as_json)
+TEST(cluster_lists_the_servers_as_json)
 {
     json_t *result, *servers, *column;
 
-    cli_run(cli_here("cluster --json"));
-    cli_ends(0);
+    cli_run(cli_add_config("cluster --json"));
+    cli_expect_exit(0);
     result = json_loads(cli_out, 0, NULL);
     servers = json_object_get(json_array_get(json_object_get(result, "groups"), 0), "servers");
     ck_assert_int_eq(json_array_size(servers), 2);
@@ -410,6 +412,6 @@ TEST(the_servers_as_json)
     ck_assert_str_eq(json_string_value(json_object_get(column, "value")), "can't say");
     ck_assert_str_eq(json_string_value(json_object_get(column, "outcome")), "unknown");
     json_decref(result);
-    cli_run(cli_here("cluster other"));
-    cli_ends(2);
+    cli_run(cli_add_config("cluster other"));
+    cli_expect_exit(2);
 }

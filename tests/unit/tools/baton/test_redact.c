@@ -1,4 +1,4 @@
-/* What `baton support` makes of names and addresses. */
+/* Tests how `baton support` redacts names and addresses. */
 #include "baton/verify/redact.h"
 #include "unit.h"
 
@@ -36,8 +36,8 @@ TEST_EACH(names_and_addresses_are_replaced, COUNT(texts))
     size_t len;
     FILE *out = open_memstream(&written, &len);
 
-    redact_name(redact, "node", "mx1");
-    redact_learn(redact, texts[_i].text);
+    redact_add_names(redact, "node", "mx1");
+    redact_detect_and_add_names(redact, texts[_i].text);
     redact_write(redact, out, texts[_i].text, texts[_i].script);
     fclose(out);
     ck_assert_str_eq(written, texts[_i].written);

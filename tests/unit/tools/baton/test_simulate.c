@@ -1,6 +1,6 @@
-/* baton simulate as a person or a script meets it: exit codes, the first broken expectation
- * with its line, the same verdicts in every format, the same bytes for the same seed, files
- * written complete or not at all. And the axis of the drawing, over random stories. */
+/* Tests `baton simulate`: exit codes, the first failed expectation with its line, identical
+ * verdicts in every format, identical output for the same seed, and atomic report files. Also tests
+ * the time axis of the HTML report with random event times. */
 #include "baton/verify/report/report.h"
 #include "fixtures/temporary.h"
 #include "fixtures/terminal.h"
@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 static char folder[64], before[4096];
-static char *out, *said; /* what the last run wrote to its two streams */
+static char *out, *err; /* stdout and stderr of the last run */
 static int code;
 
 /* ---- Files ----------------------------------------------------------------------------- */
@@ -41,7 +41,7 @@ static void write_text(const char *name, const char *format, ...)
     ck_assert_int_eq(fclose(file), 0);
 }
 
-/* The caller frees. */
+/* Reads `fd` to EOF and closes it. The caller frees the result. */
 static char *read_all(int fd)
 {
     size_t used = 0, size = 1 << 16;
@@ -143,13 +143,13 @@ static void tear_down(void)
     ck_assert_int_eq(chdir(before), 0);
     rmdir(folder);
     free(out);
-    free(said);
-    out = said = NULL;
+    free(err);
+    out = err = NULL;
 }
 
 /* ---- Running --------------------------------------------------------------------------- */
 
-static void start(const char *words)
+static void exec_simulate(const char *words)
 {
     char copy[512], *argv[64], *save = NULL, *word;
     int n = 0;
@@ -163,7 +163,7 @@ static void start(const char *words)
     _exit(99);
 }
 
-static int wait_for(pid_t pid)
+static int wait_for_exit(pid_t pid)
 {
     int status;
 
@@ -172,11 +172,11 @@ static int wait_for(pid_t pid)
     return WEXITSTATUS(status);
 }
 
-/* Its two streams go to files, so that neither can fill. */
-static void run(const char *words)
+/* Runs `baton simulate WORDS`. Both output streams go to files, since a pipe could fill up. */
+static void run_simulate(const char *words)
 {
     FILE *file[2] = {tmpfile(), tmpfile()};
-    char **kept[2] = {&out, &said};
+    char **kept[2] = {&out, &err};
     pid_t pid;
     int i;
 
@@ -186,9 +186,9 @@ static void run(const char *words)
     if (pid == 0) {
         dup2(fileno(file[0]), STDOUT_FILENO);
         dup2(fileno(file[1]), STDERR_FILENO);
-        start(words);
+        exec_simulate(words);
     }
-    code = wait_for(pid);
+    code = wait_for_exit(pid);
     for (i = 0; i < 2; i++) {
         int fd = dup(fileno(file[i]));
 
@@ -201,7 +201,7 @@ static void run(const char *words)
 
 static void expect_code(int wanted)
 {
-    ck_assert_msg(code == wanted, "exit %d, wanted %d\n%s\n%s", code, wanted, out, said);
+    ck_assert_msg(code == wanted, "exit %d, wanted %d\n%s\n%s", code, wanted, out, err);
 }
 
 static void expect_in(const char *text, const char *part)
@@ -218,11 +218,11 @@ static void expect_not_in(const char *text, const char *part)
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(what_holds_passes)
+TEST(scenario_with_met_expectations_passes)
 {
-    run("baton.xml good.lua");
+    run_simulate("baton.xml good.lua");
     expect_code(BATON_DONE);
-    ck_assert_str_eq(said, "");
+    ck_assert_str_eq(err, "");
     expect_in(out, "the primary dies");
     expect_in(out, "server01 crashes");
     expect_in(out, "server02 FailingOver → Active");
@@ -233,24 +233,24 @@ TEST(what_holds_passes)
     expect_not_in(out, "\033");
 }
 
-/* Two break; the first of them is the last word, with its line. */
-TEST(what_breaks_first_is_told_with_its_line)
+/* Two expectations fail; the first is the error message, with its line. */
+TEST(first_failed_expectation_is_reported_with_its_line)
 {
-    run("baton.xml broken.lua");
+    run_simulate("baton.xml broken.lua");
     expect_code(BATON_NO);
     expect_in(out, "\nFAILED  too much is ? wanted <&> ?  (broken.lua)\n");
-    expect_in(out, "  held   server01 to serve at 30 s (line 3)\n");
+    expect_in(out, "  ok      server01 to serve at 30 s (line 3)\n");
     expect_in(out, "(line 4): ");
     expect_in(out, "(line 5): ");
-    ck_assert_msg(strncmp(said, "baton: broken.lua:4: ", 21) == 0, "%s", said);
-    ck_assert_ptr_eq(strchr(said, '\n'), said + strlen(said) - 1);
+    ck_assert_msg(strncmp(err, "baton: broken.lua:4: ", 21) == 0, "%s", err);
+    ck_assert_ptr_eq(strchr(err, '\n'), err + strlen(err) - 1);
 }
 
 TEST(during_an_outage_lines_are_marked)
 {
     const char *at;
 
-    run("baton.xml good.lua");
+    run_simulate("baton.xml good.lua");
     at = strstr(out, "server01 crashes");
     ck_assert_ptr_nonnull(at);
     while (at[-1] != '\n') {
@@ -267,29 +267,29 @@ TEST(during_an_outage_lines_are_marked)
 
 TEST(json_has_the_same_verdicts_as_text)
 {
-    json_t *document, *story, *verdict;
+    json_t *document, *scenario, *verdict;
     char *text;
     size_t i;
 
-    run("baton.xml broken.lua");
+    run_simulate("baton.xml broken.lua");
     text = strdup(out);
-    run("baton.xml broken.lua --json");
+    run_simulate("baton.xml broken.lua --json");
     expect_code(BATON_NO);
-    ck_assert_msg(strncmp(said, "baton: broken.lua:4: ", 21) == 0, "%s", said);
+    ck_assert_msg(strncmp(err, "baton: broken.lua:4: ", 21) == 0, "%s", err);
     document = json_loads(out, JSON_REJECT_DUPLICATES, NULL);
     ck_assert_msg(document != NULL, "%.300s", out);
     ck_assert_int_eq(int_at(document, "failed"), 1);
-    story = json_array_get(json_object_get(document, "scenarios"), 0);
-    ck_assert_str_eq(text_at(story, "name"), "too much is ? wanted <&> ?");
-    ck_assert_int_eq(int_at(story, "end_ms"), 100000);
-    ck_assert(!bool_at(story, "passed"));
-    ck_assert_uint_ge(json_array_size(json_object_get(story, "verdicts")), 3);
-    json_array_foreach(json_object_get(story, "verdicts"), i, verdict)
+    scenario = json_array_get(json_object_get(document, "scenarios"), 0);
+    ck_assert_str_eq(text_at(scenario, "name"), "too much is ? wanted <&> ?");
+    ck_assert_int_eq(int_at(scenario, "end_ms"), 100000);
+    ck_assert(!bool_at(scenario, "passed"));
+    ck_assert_uint_ge(json_array_size(json_object_get(scenario, "verdicts")), 3);
+    json_array_foreach(json_object_get(scenario, "verdicts"), i, verdict)
     {
         char line[1024];
 
         snprintf(
-            line, sizeof line, "\n  %s  %s", bool_at(verdict, "passed") ? "held " : "broke",
+            line, sizeof line, "\n  %s  %s", bool_at(verdict, "passed") ? "ok    " : "FAILED",
             text_at(verdict, "text"));
         expect_in(text, line);
         expect_in(text, text_at(verdict, "why"));
@@ -300,15 +300,15 @@ TEST(json_has_the_same_verdicts_as_text)
 
 TEST(json_times_are_whole_and_in_order)
 {
-    json_t *document, *story, *entry, *span;
+    json_t *document, *scenario, *entry, *span;
     json_int_t last = 0;
     size_t i;
 
-    run("baton.xml good.lua --json");
+    run_simulate("baton.xml good.lua --json");
     document = json_loads(out, 0, NULL);
     ck_assert_ptr_nonnull(document);
-    story = json_array_get(json_object_get(document, "scenarios"), 0);
-    json_array_foreach(json_object_get(story, "timeline"), i, entry)
+    scenario = json_array_get(json_object_get(document, "scenarios"), 0);
+    json_array_foreach(json_object_get(scenario, "timeline"), i, entry)
     {
         ck_assert(json_is_integer(json_object_get(entry, "at_ms")));
         ck_assert_int_ge(int_at(entry, "at_ms"), last);
@@ -316,18 +316,18 @@ TEST(json_times_are_whole_and_in_order)
         ck_assert_str_ne(text_at(entry, "text"), "");
     }
     ck_assert_uint_gt(i, 10);
-    json_array_foreach(json_object_get(story, "spans"), i, span)
+    json_array_foreach(json_object_get(scenario, "spans"), i, span)
     {
         ck_assert_int_le(int_at(span, "from_ms"), int_at(span, "to_ms"));
     }
-    ck_assert_int_eq(json_array_size(json_object_get(story, "outages")), 1);
+    ck_assert_int_eq(json_array_size(json_object_get(scenario, "outages")), 1);
     json_decref(document);
 }
 
-/* The timeline for people has the beginning of a long one. */
+/* The text timeline shortens long commands. */
 TEST(json_has_whole_commands)
 {
-    json_t *document, *story, *entry;
+    json_t *document, *scenario, *entry;
     int found = 0;
     size_t i;
 
@@ -343,12 +343,12 @@ TEST(json_has_whole_commands)
         "<node name=\"server02\" address=\"10.9.0.2\" priority=\"2\"><ssh/></node>\n"
         "</group></baton>\n",
         0);
-    run("long.xml good.lua --json");
+    run_simulate("long.xml good.lua --json");
     expect_code(BATON_DONE);
     document = json_loads(out, 0, NULL);
     ck_assert_ptr_nonnull(document);
-    story = json_array_get(json_object_get(document, "scenarios"), 0);
-    json_array_foreach(json_object_get(story, "timeline"), i, entry)
+    scenario = json_array_get(json_object_get(document, "scenarios"), 0);
+    json_array_foreach(json_object_get(scenario, "timeline"), i, entry)
     {
         bool command = strcmp(text_at(entry, "kind"), "command") == 0;
 
@@ -362,7 +362,7 @@ TEST(json_has_whole_commands)
     json_decref(document);
 }
 
-TEST(many_states_of_a_node_are_not_all_told)
+TEST(long_list_of_node_states_is_abbreviated)
 {
     write_text(
         "busy.lua", "local list = { ends(1300) }\n"
@@ -371,35 +371,35 @@ TEST(many_states_of_a_node_are_not_all_told)
                     "'server02') }\n"
                     "end\n"
                     "return scenario 'a busy day' (list)\n");
-    run("baton.xml busy.lua");
+    run_simulate("baton.xml busy.lua");
     expect_code(BATON_DONE);
     expect_in(out, ", 10 more, at the end Standby\n");
 }
 
-TEST(of_several_the_failed_ones_are_told)
+TEST(of_several_scenarios_only_failed_ones_show_a_timeline)
 {
-    run("baton.xml good.lua broken.lua good.lua");
+    run_simulate("baton.xml good.lua broken.lua good.lua");
     expect_code(BATON_NO);
     expect_in(out, "passed  the primary dies  (good.lua)\n");
     expect_not_in(out, "server01 crashes");
     expect_in(out, "the services on server01 crash");
     expect_in(out, "\n2 of 3 scenarios passed\n");
-    run("baton.xml good.lua broken.lua good.lua --all");
+    run_simulate("baton.xml good.lua broken.lua good.lua --all");
     expect_in(out, "server01 crashes");
     write_text(
         "other.lua", "return scenario 'x' { expect.never 'a command', expect.owner 'nobody' }\n");
-    run("baton.xml other.lua broken.lua");
+    run_simulate("baton.xml other.lua broken.lua");
     expect_in(out, "\n0 of 2 scenarios passed\n");
-    ck_assert_msg(strncmp(said, "baton: other.lua:1: ", 20) == 0, "%s", said);
+    ck_assert_msg(strncmp(err, "baton: other.lua:1: ", 20) == 0, "%s", err);
 }
 
-TEST(all_has_more_questions)
+TEST(all_option_prints_more_entries)
 {
     size_t len;
 
-    run("baton.xml good.lua");
+    run_simulate("baton.xml good.lua");
     len = strlen(out);
-    run("baton.xml good.lua --all");
+    run_simulate("baton.xml good.lua --all");
     expect_code(BATON_DONE);
     ck_assert_uint_gt(strlen(out), len);
 }
@@ -412,10 +412,10 @@ static char *run_on_terminal(const char *words)
 
     ck_assert_int_ge(pid, 0);
     if (pid == 0) {
-        start(words);
+        exec_simulate(words);
     }
     text = read_all(fd);
-    ck_assert_int_eq(wait_for(pid), BATON_DONE);
+    ck_assert_int_eq(wait_for_exit(pid), BATON_DONE);
     return text;
 }
 
@@ -428,7 +428,7 @@ TEST(colours_are_for_terminals)
     free(text);
 }
 
-TEST(a_long_scenario_says_how_far_it_is)
+TEST(long_scenario_shows_progress)
 {
     char *text;
 
@@ -441,7 +441,7 @@ TEST(a_long_scenario_says_how_far_it_is)
 
 /* ---- Files ----------------------------------------------------------------------------- */
 
-static double number(xmlDoc *doc, const char *path)
+static double eval_xpath_number(xmlDoc *doc, const char *path)
 {
     xmlXPathContext *context = xmlXPathNewContext(doc);
     xmlXPathObject *object = xmlXPathEvalExpression((const xmlChar *)path, context);
@@ -454,28 +454,29 @@ static double number(xmlDoc *doc, const char *path)
     return value;
 }
 
-TEST(junit_counts_what_broke)
+TEST(junit_counts_failures)
 {
     xmlDoc *doc;
 
-    run("baton.xml good.lua broken.lua --junit report.xml");
+    run_simulate("baton.xml good.lua broken.lua --junit report.xml");
     expect_code(BATON_NO);
     doc = xmlReadFile("report.xml", NULL, XML_PARSE_NONET);
     ck_assert_ptr_nonnull(doc);
-    ck_assert_double_eq(number(doc, "count(/testsuites/testsuite)"), 2);
-    ck_assert_double_eq(number(doc, "count(//testcase) - /testsuites/@tests"), 0);
-    ck_assert_double_eq(number(doc, "sum(//testsuite/@tests) - /testsuites/@tests"), 0);
-    ck_assert_double_eq(number(doc, "/testsuites/@failures"), 2);
-    ck_assert_double_eq(number(doc, "/testsuites/@errors"), 0);
-    ck_assert_double_eq(number(doc, "count(//testcase/failure[@message != ''])"), 2);
-    ck_assert_double_eq(number(doc, "count(//testcase[@line = 4]/failure)"), 1);
-    ck_assert_double_eq(number(doc, "count(//testcase[not(@name) or not(@classname)])"), 0);
-    ck_assert_double_eq(number(doc, "//testsuite[2]/@time"), 100);
-    ck_assert_double_eq(number(doc, "count(//testcase[@classname = 'broken'])") > 0, 1);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(/testsuites/testsuite)"), 2);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(//testcase) - /testsuites/@tests"), 0);
+    ck_assert_double_eq(eval_xpath_number(doc, "sum(//testsuite/@tests) - /testsuites/@tests"), 0);
+    ck_assert_double_eq(eval_xpath_number(doc, "/testsuites/@failures"), 2);
+    ck_assert_double_eq(eval_xpath_number(doc, "/testsuites/@errors"), 0);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(//testcase/failure[@message != ''])"), 2);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(//testcase[@line = 4]/failure)"), 1);
+    ck_assert_double_eq(
+        eval_xpath_number(doc, "count(//testcase[not(@name) or not(@classname)])"), 0);
+    ck_assert_double_eq(eval_xpath_number(doc, "//testsuite[2]/@time"), 100);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(//testcase[@classname = 'broken'])") > 0, 1);
     xmlFreeDoc(doc);
 }
 
-TEST(what_no_text_may_have_is_shown_as_a_question_mark)
+TEST(invalid_characters_become_question_marks)
 {
     char path[100];
     xmlDoc *doc;
@@ -484,31 +485,35 @@ TEST(what_no_text_may_have_is_shown_as_a_question_mark)
         "odd.lua", "return scenario 'a\\tb\\127\\u{85}\\u{fffe}\\u{d800}ü' {\n"
                    "    expect.moves { exactly = 0 },\n    ends(10),\n}\n");
     snprintf(path, sizeof path, "baton.xml ..%s/odd.lua --junit report.xml", strrchr(folder, '/'));
-    run(path);
+    run_simulate(path);
     expect_code(BATON_DONE);
     doc = xmlReadFile("report.xml", NULL, XML_PARSE_NONET);
     ck_assert_ptr_nonnull(doc);
-    ck_assert_double_eq(number(doc, "count(//testsuite[@name = 'a b?????????ü'])"), 1);
-    ck_assert_double_eq(number(doc, "count(//testcase[not(contains(@classname, '.odd'))])"), 0);
-    ck_assert_double_eq(number(doc, "count(//testcase[starts-with(@classname, '.')])"), 0);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(//testsuite[@name = 'a b?????????ü'])"), 1);
+    ck_assert_double_eq(
+        eval_xpath_number(doc, "count(//testcase[not(contains(@classname, '.odd'))])"), 0);
+    ck_assert_double_eq(
+        eval_xpath_number(doc, "count(//testcase[starts-with(@classname, '.')])"), 0);
     xmlFreeDoc(doc);
 }
 
-/* The page is XML, too, so that nothing in it can have been left unescaped. */
+/* The page is also well-formed XML, so parsing it proves that everything is escaped. */
 TEST(the_page_has_a_lane_for_each_node)
 {
     xmlDoc *doc;
     char *text;
 
-    run("baton.xml broken.lua --html page.html");
+    run_simulate("baton.xml broken.lua --html page.html");
     doc = xmlReadFile("page.html", NULL, XML_PARSE_NONET);
     ck_assert_ptr_nonnull(doc);
-    ck_assert_double_eq(number(doc, "count(//g[@class = 'lane'])"), 2);
-    ck_assert_double_eq(number(doc, "count(//g[@class = 'lane' and @data-node = 'server02'])"), 1);
-    ck_assert_double_eq(number(doc, "count(//g[@class = 'outage'])"), 1);
-    ck_assert_double_eq(number(doc, "count(//h1[. = 'too much is ? wanted <&> ?'])"), 1);
-    ck_assert_double_eq(number(doc, "count(//script | //link | //img | //iframe | //@src)"), 0);
-    ck_assert_double_eq(number(doc, "count(//tr[@class = 'broke'])"), 2);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(//g[@class = 'lane'])"), 2);
+    ck_assert_double_eq(
+        eval_xpath_number(doc, "count(//g[@class = 'lane' and @data-node = 'server02'])"), 1);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(//g[@class = 'outage'])"), 1);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(//h1[. = 'too much is ? wanted <&> ?'])"), 1);
+    ck_assert_double_eq(
+        eval_xpath_number(doc, "count(//script | //link | //img | //iframe | //@src)"), 0);
+    ck_assert_double_eq(eval_xpath_number(doc, "count(//tr[@class = 'failed'])"), 2);
     xmlFreeDoc(doc);
     text = read_text("page.html");
     expect_in(text, "default-src 'none'");
@@ -518,7 +523,7 @@ TEST(the_page_has_a_lane_for_each_node)
     free(text);
 }
 
-static void same_file(const char *one, const char *two)
+static void assert_files_equal(const char *one, const char *two)
 {
     char *left = read_text(one), *right = read_text(two);
 
@@ -532,16 +537,16 @@ TEST(same_seed_same_bytes)
 {
     char *first;
 
-    run("baton.xml good.lua broken.lua --json --junit 1.xml --html 1.html --seed 7");
+    run_simulate("baton.xml good.lua broken.lua --json --junit 1.xml --html 1.html --seed 7");
     first = strdup(out);
     setenv("TZ", "Asia/Tokyo", 1);
     setenv("LC_ALL", "C", 1);
-    run("baton.xml good.lua broken.lua --json --junit 2.xml --html 2.html --seed 7");
+    run_simulate("baton.xml good.lua broken.lua --json --junit 2.xml --html 2.html --seed 7");
     unsetenv("LC_ALL");
     unsetenv("TZ");
     ck_assert_msg(strcmp(first, out) == 0, "the JSON differs");
-    same_file("1.xml", "2.xml");
-    same_file("1.html", "2.html");
+    assert_files_equal("1.xml", "2.xml");
+    assert_files_equal("1.html", "2.html");
     free(first);
 }
 
@@ -555,7 +560,7 @@ TEST(a_file_is_replaced_and_keeps_its_mode)
     ck_assert_int_eq(chmod("page.html", 0640), 0);
     ck_assert_int_eq(symlink("page.html", "link.html"), 0);
     files = count_files();
-    run("baton.xml good.lua --html link.html");
+    run_simulate("baton.xml good.lua --html link.html");
     expect_code(BATON_DONE);
     ck_assert_int_eq(count_files(), files);
     ck_assert_int_eq(lstat("link.html", &status), 0);
@@ -568,7 +573,7 @@ TEST(a_file_is_replaced_and_keeps_its_mode)
 }
 
 /* /dev/stdout and the like are written to, never replaced. */
-TEST(what_is_no_plain_file_stays)
+TEST(special_file_is_not_replaced)
 {
     struct stat status;
     char *text;
@@ -577,7 +582,7 @@ TEST(what_is_no_plain_file_stays)
     ck_assert_int_eq(mkfifo("pipe", 0600), 0);
     fd = open("pipe", O_RDWR | O_NONBLOCK | O_CLOEXEC);
     ck_assert_int_ge(fd, 0);
-    run("baton.xml good.lua --junit pipe");
+    run_simulate("baton.xml good.lua --junit pipe");
     expect_code(BATON_DONE);
     ck_assert_int_eq(lstat("pipe", &status), 0);
     ck_assert(S_ISFIFO(status.st_mode));
@@ -586,27 +591,27 @@ TEST(what_is_no_plain_file_stays)
     free(text);
 }
 
-/* `baton simulate CONFIG --junit *.lua` would have eaten the first one. */
-TEST(a_report_does_not_replace_what_is_read)
+/* `baton simulate CONFIG --junit *.lua` would otherwise overwrite the first scenario. */
+TEST(report_does_not_overwrite_an_input_file)
 {
     struct stat was, is;
 
     ck_assert_int_eq(stat("good.lua", &was), 0);
-    run("baton.xml broken.lua good.lua --junit ./good.lua");
+    run_simulate("baton.xml broken.lua good.lua --junit ./good.lua");
     expect_code(BATON_NO);
-    expect_in(said, "./good.lua is an input file: name another file for the report");
+    expect_in(err, "./good.lua is an input file: name another file for the report");
     ck_assert_int_eq(stat("good.lua", &is), 0);
     ck_assert(was.st_ino == is.st_ino && was.st_size == is.st_size);
 }
 
-TEST(a_file_that_cannot_be_written)
+TEST(unwritable_report_file_is_an_error)
 {
-    run("baton.xml good.lua --html none/page.html");
+    run_simulate("baton.xml good.lua --html none/page.html");
     expect_code(BATON_NO);
-    expect_in(said, "none/page.html: can't be written: No such file or directory");
+    expect_in(err, "none/page.html: can't be written: No such file or directory");
 }
 
-TEST(output_that_does_not_fit_is_a_failure)
+TEST(full_stdout_is_a_failure)
 {
     int fd = open("/dev/full", O_WRONLY | O_CLOEXEC);
     pid_t pid = fd >= 0 ? fork() : -1;
@@ -615,64 +620,64 @@ TEST(output_that_does_not_fit_is_a_failure)
     if (pid == 0) {
         dup2(fd, STDOUT_FILENO);
         dup2(fd, STDERR_FILENO);
-        start("baton.xml good.lua");
+        exec_simulate("baton.xml good.lua");
     }
     close(fd);
-    ck_assert_int_eq(wait_for(pid), BATON_NO);
+    ck_assert_int_eq(wait_for_exit(pid), BATON_NO);
 }
 
-/* ---- What is wrong --------------------------------------------------------------------- */
+/* ---- Errors ---- */
 
-TEST(usage)
+TEST(invalid_arguments_are_a_usage_error)
 {
-    run("baton.xml");
+    run_simulate("baton.xml");
     expect_code(BATON_USAGE);
-    run("baton.xml good.lua --seed many");
+    run_simulate("baton.xml good.lua --seed many");
     expect_code(BATON_USAGE);
-    run("baton.xml good.lua --watch");
+    run_simulate("baton.xml good.lua --watch");
     expect_code(BATON_USAGE);
 }
 
-/* Before anything is run; and no file is touched. */
-static void refuse(const char *words, const char *message)
+/* Asserts that the command fails with `message` before it runs a scenario or touches a file. */
+static void assert_refused(const char *words, const char *message)
 {
     int files;
     char *text;
 
     write_text("old.html", "old");
     files = count_files();
-    run(words);
+    run_simulate(words);
     expect_code(BATON_NO);
     ck_assert_str_eq(out, "");
-    expect_in(said, message);
+    expect_in(err, message);
     ck_assert_int_eq(count_files(), files);
     text = read_text("old.html");
     ck_assert_str_eq(text, "old");
     free(text);
 }
 
-TEST(scenarios_that_are_wrong)
+TEST(invalid_scenarios_are_refused)
 {
     char *json;
 
     write_text("bad.lua", "return scenario 'x' {\n    at(1, crashh 'server01'),\n}\n");
     write_text("worse.lua", "return scenario 'x' {\n\n    at(1, crash 'server09'),\n}\n");
-    refuse(
+    assert_refused(
         "baton.xml good.lua bad.lua worse.lua --html old.html --junit new.xml",
         "baton: bad.lua:2: there is no fault 'crashh'; there are: crash, hang");
-    expect_in(said, "\nworse.lua:3: there is no node 'server09'; there are: server01, server02\n");
-    refuse("baton.xml none.lua --html old.html", "none.lua: can't be read: No such file");
-    refuse("baton.xml . --html old.html", ".: can't be read: Is a directory");
-    refuse("none.xml good.lua --html old.html", "none.xml");
-    refuse("baton.xml good.lua --group web --html old.html", "mail");
-    run("baton.xml bad.lua --json");
+    expect_in(err, "\nworse.lua:3: there is no node 'server09'; there are: server01, server02\n");
+    assert_refused("baton.xml none.lua --html old.html", "none.lua: can't be read: No such file");
+    assert_refused("baton.xml . --html old.html", ".: can't be read: Is a directory");
+    assert_refused("none.xml good.lua --html old.html", "none.xml");
+    assert_refused("baton.xml good.lua --group web --html old.html", "mail");
+    run_simulate("baton.xml bad.lua --json");
     expect_code(BATON_NO);
     json = strstr(out, "bad.lua:2: ");
     ck_assert_ptr_nonnull(json);
     ck_assert_int_eq(out[0], '{');
 }
 
-TEST(a_policy_that_does_not_load)
+TEST(invalid_policy_is_refused)
 {
     write_text("policy.lua", "local x = 1\nreturn policy { nonsense = x }\n");
     write_text(
@@ -681,12 +686,12 @@ TEST(a_policy_that_does_not_load)
                      "<node name=\"server01\" address=\"10.9.0.1\" priority=\"1\"><ssh/></node>"
                      "<node name=\"server02\" address=\"10.9.0.2\" priority=\"2\"><ssh/></node>"
                      "</group></baton>\n");
-    refuse("other.xml good.lua --html old.html", "policy.lua:2: ");
+    assert_refused("other.xml good.lua --html old.html", "policy.lua:2: ");
 }
 
 /* ---- The axis -------------------------------------------------------------------------- */
 
-/* It covers all of the time, from left to right; what happens lies in what is shown. */
+/* Asserts that the axis covers the whole time range in order, and skips no event. */
 static void check_axis(const struct axis *axis, const int64_t *times, int n, int64_t end_ms)
 {
     double x = 0;
@@ -709,12 +714,12 @@ static void check_axis(const struct axis *axis, const int64_t *times, int n, int
     ck_assert_double_eq_tol(axis->width, x, 0.01);
     ck_assert_double_lt(axis->width, 2500);
     for (i = 1; i < n; i++) {
-        ck_assert_double_ge(axis_x(axis, times[i]), axis_x(axis, times[i - 1]));
+        ck_assert_double_ge(axis_time_to_x(axis, times[i]), axis_time_to_x(axis, times[i - 1]));
     }
     ck_assert_double_ge(axis->px_per_ms * (double)axis->tick_ms, 58);
 }
 
-TEST(the_axis_holds_any_story)
+TEST(axis_fits_any_scenario)
 {
     static const int64_t ends[] = {1, 500, 60000, 120000, 1020000, 86400000, INT64_C(31622400000)};
     int64_t times[400];
@@ -733,23 +738,23 @@ TEST(the_axis_holds_any_story)
             times[i] = (int64_t)(((uint64_t)rand_r(&seed) << 31 | (unsigned)rand_r(&seed)) %
                                  (uint64_t)span);
         }
-        axis_lay(&axis, times, n, ends[e]);
+        axis_lay_out(&axis, times, n, ends[e]);
         check_axis(&axis, times, n, ends[e]);
     }
 }
 
-/* A minute of quiet is left out, the seconds around what happens are not. */
-TEST(quiet_is_left_out)
+/* A minute without events is skipped; the seconds around each event are kept. */
+TEST(axis_skips_idle_periods)
 {
     int64_t times[] = {0, 60000, 65000, 70000, 600000, 605000};
     struct axis axis;
 
-    axis_lay(&axis, times, 6, 660000);
+    axis_lay_out(&axis, times, 6, 660000);
     ck_assert_int_eq(axis.n, 7);
     ck_assert(!axis.piece[0].skipped);
     ck_assert(axis.piece[1].skipped);
     ck_assert(axis.piece[3].skipped);
     ck_assert(axis.piece[5].skipped);
     ck_assert(!axis.piece[6].skipped);
-    ck_assert_double_gt(axis_x(&axis, 70000) - axis_x(&axis, 60000), 100);
+    ck_assert_double_gt(axis_time_to_x(&axis, 70000) - axis_time_to_x(&axis, 60000), 100);
 }

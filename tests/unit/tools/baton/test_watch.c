@@ -1,5 +1,5 @@
-/* The live screen of baton status --watch, on a small terminal: what is read from it, keys typed at
- * it, batond that ends and comes back meanwhile. And the folding of lines that it stands on. */
+/* Tests the live screen of `baton status --watch` on a small terminal: its output, keyboard input,
+ * and a restart of batond. Also tests the line wrapping that the screen uses. */
 #include "baton/cli/baton.h"
 #include "fixtures/cli_fixture.h"
 #include "fixtures/simulated/sim_daemon.h"
@@ -27,37 +27,37 @@ static void start_daemon(void)
 
 static void set_up(void)
 {
-    cli_up();
+    cli_set_up();
     start_daemon();
 }
 
 static void tear_down(void)
 {
     sim_daemon_end(daemon_pid);
-    cli_down();
+    cli_tear_down();
 }
 
-static void watch(int rows)
+static void start_watch(int rows)
 {
-    cli = cli_begin_on(rows, 80, "status mail --watch");
+    cli = cli_begin_on_tty(rows, 80, "status mail --watch");
 }
 
-static void ends_well(void)
+static void assert_clean_exit(void)
 {
     cli_end(&cli);
-    cli_ends(0);
+    cli_expect_exit(0);
 }
 
 FIXTURE(.set_up = set_up, .tear_down = tear_down)
 
-TEST(it_shows_the_group_and_leaves_as_it_came)
+TEST(watch_shows_the_group_and_restores_the_terminal)
 {
-    watch(24);
-    cli_until(&cli, ENTERS);
-    cli_until(&cli, "runs on");
-    cli_until(&cli, "q leaves");
+    start_watch(24);
+    cli_read_until(&cli, ENTERS);
+    cli_read_until(&cli, "runs on");
+    cli_read_until(&cli, "q: quit");
     cli_type(&cli, "q");
-    ends_well();
+    assert_clean_exit();
     ck_assert_str_eq(cli_out + cli.used - strlen(LEAVES), LEAVES);
 }
 
@@ -65,60 +65,60 @@ TEST_EACH(a_signal_leaves_the_terminal_as_it_was, 3)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
 
-    watch(24);
-    cli_until(&cli, "q leaves");
+    start_watch(24);
+    cli_read_until(&cli, "q: quit");
     kill(cli.pid, signals[_i]);
-    ends_well();
+    assert_clean_exit();
     ck_assert_str_eq(cli_out + cli.used - strlen(LEAVES), LEAVES);
 }
 
-TEST(it_stays_while_batond_is_gone_and_goes_on_with_the_next)
+TEST(watch_survives_a_restart_of_batond)
 {
-    watch(24);
-    cli_until(&cli, "q leaves");
+    start_watch(24);
+    cli_read_until(&cli, "q: quit");
     sim_daemon_end(daemon_pid);
-    cli_until(&cli, "has ended");
-    cli_until(&cli, "The service stays where it is");
+    cli_read_until(&cli, "has ended");
+    cli_read_until(&cli, "The service stays where it is");
     start_daemon();
-    cli_until(&cli, "\033[H\033[1m\033[32mmail"); /* the first line is the group's again */
+    cli_read_until(&cli, "\033[H\033[1m\033[32mmail"); /* the headline is the first line again */
     cli_type(&cli, "q");
-    ends_well();
+    assert_clean_exit();
 }
 
-TEST(among_peers_it_says_that_the_guardian_stops_the_service)
+TEST(in_peer_mode_watch_warns_that_the_guardian_stops_the_service)
 {
     sim_daemon_end(daemon_pid);
     daemon_pid = sim_daemon_begin(
         &(struct sim_daemon_setup){.socket = cli_path("control.sock"), .peer = "server01"});
-    watch(24);
-    cli_until(&cli, "q leaves");
+    start_watch(24);
+    cli_read_until(&cli, "q: quit");
     sim_daemon_end(daemon_pid);
-    cli_until(&cli, "stops the service");
+    cli_read_until(&cli, "stops the service");
     start_daemon();
     cli_type(&cli, "q");
-    ends_well();
+    assert_clean_exit();
 }
 
-TEST(what_does_not_fit_can_be_scrolled_to)
+TEST(long_output_can_be_scrolled)
 {
     struct winsize large = {.ws_row = 40, .ws_col = 80};
 
-    watch(5);
-    cli_until(&cli, "↓ more");
+    start_watch(5);
+    cli_read_until(&cli, "↓ more");
     cli_type(&cli, "\033[6~\033[6~\033[6~\033[6~");
-    cli_until(&cli, "↑ more");
+    cli_read_until(&cli, "↑ more");
     ck_assert_int_eq(ioctl(cli.fd, TIOCSWINSZ, &large), 0);
-    cli_until(&cli, "q leaves");
-    cli_until(&cli, "runs on");
+    cli_read_until(&cli, "q: quit");
+    cli_read_until(&cli, "runs on");
     cli_type(&cli, "?");
-    cli_until(&cli, "baton why mail");
+    cli_read_until(&cli, "baton why mail");
     cli_type(&cli, "q");
-    ends_well();
+    assert_clean_exit();
 }
 
-/* ---- Folding ------------------------------------------------------------------------------ */
+/* ---- Line wrapping ---- */
 
-static const char *folded(const char *text, int columns)
+static const char *wrap_to_string(const char *text, int columns)
 {
     static char copy[1024];
     char *made = NULL;
@@ -134,20 +134,23 @@ static const char *folded(const char *text, int columns)
 
 FIXTURE()
 
-TEST(lines_are_folded_at_blanks)
+TEST(lines_are_wrapped_at_spaces)
 {
-    ck_assert_str_eq(folded("one two three\n", 13), "one two three\n");
-    ck_assert_str_eq(folded("  one two three four\n", 13), "  one two\n      three\n      four\n");
-    ck_assert_str_eq(folded("onetwothreefourfive", 8), "onetwoth\n    reef\n    ourf\n    ive");
-    ck_assert_str_eq(folded("\n\na b\n", 3), "\n\na b\n");
-    ck_assert_str_eq(folded("", 3), "");
-    ck_assert_str_eq(folded("a  b c d e\n", 8), "a  b c d\n   e\n"); /* under the second column */
+    ck_assert_str_eq(wrap_to_string("one two three\n", 13), "one two three\n");
+    ck_assert_str_eq(
+        wrap_to_string("  one two three four\n", 13), "  one two\n      three\n      four\n");
+    ck_assert_str_eq(
+        wrap_to_string("onetwothreefourfive", 8), "onetwoth\n    reef\n    ourf\n    ive");
+    ck_assert_str_eq(wrap_to_string("\n\na b\n", 3), "\n\na b\n");
+    ck_assert_str_eq(wrap_to_string("", 3), "");
+    ck_assert_str_eq(
+        wrap_to_string("a  b c d e\n", 8), "a  b c d\n   e\n"); /* under the second column */
 }
 
-TEST(colours_and_signs_count_as_wide_as_they_are)
+TEST(wrapping_uses_the_display_width)
 {
     setlocale(LC_ALL, "C.UTF-8");
-    ck_assert_str_eq(folded("\033[31mone\033[0m two", 7), "\033[31mone\033[0m two");
-    ck_assert_str_eq(folded("a → b c", 7), "a → b c");
-    ck_assert_str_eq(folded("\xff\xfe x", 4), "\xff\xfe x");
+    ck_assert_str_eq(wrap_to_string("\033[31mone\033[0m two", 7), "\033[31mone\033[0m two");
+    ck_assert_str_eq(wrap_to_string("a → b c", 7), "a → b c");
+    ck_assert_str_eq(wrap_to_string("\xff\xfe x", 4), "\xff\xfe x");
 }

@@ -1,11 +1,11 @@
--- A policy whose set-up leaves a mark for each thing that it does: for the tests of `baton init`.
--- Every step writes a line to SHARE/story, and the file SHARE/NAME while it is done.
+-- A policy for the tests of `baton init`. Every step appends a line to the log SHARE/story and creates the marker file
+-- SHARE/NAME; its undo removes that file.
 
 local function path(name) return group.share .. "/" .. name end
 local function sh(script, ...)
     return exec { command = { "sh", "-c", script, "sh", ... }, timeout = 600 }
 end
-local function there(name)
+local function make_file_status(name)
     return function()
         if sh('test -e "$1"', path "blind").ok then
             return nil, "nobody can look"
@@ -14,23 +14,23 @@ local function there(name)
     end
 end
 
--- One that can fail (SHARE/fail-NAME), take as long as SHARE/hang-NAME is there, and be undone.
-local function mark(name, more)
-    local function memo_of(node)
+-- Returns an undoable step that fails if SHARE/fail-NAME exists, and hangs while SHARE/hang-NAME exists.
+local function make_marker_step(name, more)
+    local function make_memo(node)
         return name == "bytes" and "\xff\xfe" or ('%s "memo"\nof %s ✓'):format(name, node and node.name or "nobody")
     end
     local fields = {
         name = name, title = "the mark " .. name,
-        status = there(name),
+        status = make_file_status(name),
         plan = function(node) return { (node and node.name or group.name) .. ": touch " .. path(name), "and more" } end,
         run = function(node)
             local result = sh([[echo "do $1" >>"$2/story"
                 while test -e "$2/hang-$1"; do touch "$2/hangs"; sleep 0.1; done
                 test ! -e "$2/fail-$1" && touch "$2/$1"]], name, group.share)
-            return result.ok, result.ok and "made" or "it does not want to", memo_of(node)
+            return result.ok, result.ok and "made" or "it does not want to", make_memo(node)
         end,
         undo = function(node, memo)
-            if memo and memo ~= memo_of(node) then
+            if memo and memo ~= make_memo(node) then
                 return false, "not my memo: " .. memo
             end
             return sh('echo "undo $1 $3" >>"$2/story"; test ! -e "$2/fail-$1" && rm -f "$2/$1"', name, group.share,
@@ -42,13 +42,13 @@ local function mark(name, more)
     end
     if fields.undo_until then
         fields.status = function(node)
-            return sh('test -e "$1"', path(name)).ok, name, memo_of(node)
+            return sh('test -e "$1"', path(name)).ok, name, make_memo(node)
         end
     end
     return step(fields)
 end
 
--- Says how far it is, ten times a second, until SHARE/go is there; 20 lines at least.
+-- Prints rsync progress ten times a second until SHARE/go exists, and at least 20 lines.
 local copy = step {
     name = "copy", title = "a long copy", on = "primary", deadline = 600,
     plan = function(node) return { node.name .. ": rsync /a /b" } end,
@@ -65,13 +65,14 @@ local copy = step {
 }
 
 local steps = {
-    mark "one",
-    mark("two", { on = "primary", undo_until = param.passing and "last" or nil }),
+    make_marker_step "one",
+    make_marker_step("two", { on = "primary", undo_until = param.passing and "last" or nil }),
     copy,
-    step { name = "seen", title = "seen to be done", human = "Make the file seen.\nBy hand.", status = there "seen" },
-    step { name = "told", title = "told to be done", human = "Think of it." },
-    mark "bare",
-    mark "last",
+    step { name = "seen", title = "seen to be done", instructions = "Make the file seen.\nBy hand.",
+        status = make_file_status "seen" },
+    step { name = "told", title = "told to be done", instructions = "Think of it." },
+    make_marker_step "bare",
+    make_marker_step "last",
 }
 for name in (param.without or ""):gmatch "%a+" do
     for i = #steps, 1, -1 do
@@ -81,10 +82,10 @@ for name in (param.without or ""):gmatch "%a+" do
     end
 end
 if param.bytes then
-    steps = { mark "bytes" }
+    steps = { make_marker_step "bytes" }
 end
 if param.acting_plan then
-    steps[1] = mark("one", { plan = function()
+    steps[1] = make_marker_step("one", { plan = function()
         return { sh('touch "$1"', path "planned").detail, exec { command = { "touch", path "planned" },
             effect = "service.start" }.detail }
     end })
@@ -100,5 +101,5 @@ return policy {
     resources = { never },
     status_every = 3600,
     init = steps,
-    migrate = param.migrate and { mark "one" } or nil,
+    migrate = param.migrate and { make_marker_step "one" } or nil,
 }

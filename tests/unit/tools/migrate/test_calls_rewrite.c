@@ -1,5 +1,5 @@
-/* A file is rewritten by `baton rewrite`, and put back. Whatever fails meanwhile, it is whole, with
- * the old text or with the new one, and beside it is nothing but the original. */
+/* Tests `baton rewrite` and its undo while system calls fail. The file must always be complete,
+ * with the old or the new text, and no temporary file may remain. */
 #include "baton/cli/baton.h"
 #include "fixtures/bad_calls.h"
 #include "fixtures/syscall_faults.h"
@@ -20,13 +20,13 @@ static char folder[64], file[80], backup[100];
 static const char before[] = "<settings>\n  <path>/srv/old/mail/a</path>\n</settings>\n";
 static const char after[] = "<settings>\n  <path>/mnt/share/mail/a</path>\n</settings>\n";
 
-int64_t setup_output_now_ms(void)
+int64_t setup_now_ms(void)
 {
     return 1000;
 }
 
-/* What OpenSSL keeps of an error is not left behind by us. */
-static void begin(void)
+/* Makes OpenSSL allocate its error queue now, so that it does not count as a leak later. */
+static void init_openssl_errors(void)
 {
     ERR_raise(ERR_LIB_USER, ERR_R_MALLOC_FAILURE);
     ERR_clear_error();
@@ -34,15 +34,16 @@ static void begin(void)
 
 static void start_rewrite(void)
 {
-    begin();
+    init_openssl_errors();
     snprintf(folder, sizeof folder, "%s/baton-story-XXXXXX", temporary());
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(file, sizeof file, "%s/settings.xml", folder);
     snprintf(backup, sizeof backup, "%s.before-baton", file);
 }
 
-/* Those beside the file whose names go on so; they are removed. */
-static int remove_beside(const char *end)
+/* Removes the files whose names begin with "settings.xml" followed by `end`. Returns their
+ * number. */
+static int remove_sibling_files(const char *end)
 {
     DIR *names = opendir(folder);
     const struct dirent *one;
@@ -82,80 +83,80 @@ static const char *read_text(const char *name)
     return text;
 }
 
-/* The command, as main would call it; what it says of an error is the error. */
-static enum baton_err run(const struct args *args, struct baton_error *error)
+/* Calls the rewrite command as main() would. Its stderr output becomes the error text. */
+static enum baton_err run_rewrite_command(const struct args *args, struct baton_error *error)
 {
     FILE *out = stdout, *err = stderr;
-    static char said[1024], told[1024];
+    static char err_text[1024], out_text[1024];
     int code;
 
-    bad_calls_spare(true);
-    memset(said, 0, sizeof said);
-    stderr = fmemopen(said, sizeof said, "w");
-    stdout = fmemopen(told, sizeof told, "w");
-    bad_calls_spare(false);
+    bad_calls_suspend(true);
+    memset(err_text, 0, sizeof err_text);
+    stderr = fmemopen(err_text, sizeof err_text, "w");
+    stdout = fmemopen(out_text, sizeof out_text, "w");
+    bad_calls_suspend(false);
     code = command_rewrite(args);
-    bad_calls_spare(true);
+    bad_calls_suspend(true);
     fclose(stderr);
     fclose(stdout);
     stderr = err;
     stdout = out;
-    bad_calls_spare(false);
-    return code == BATON_DONE ? BATON_OK : baton_fail(error, BATON_IO, "%s", said);
+    bad_calls_suspend(false);
+    return code == BATON_DONE ? BATON_OK : baton_fail(error, BATON_IO, "%s", err_text);
 }
 
-static void put_back(void)
+static void reset_files(void)
 {
     FILE *to;
 
     unlink(backup);
-    remove_beside(".undone-"); /* an undo finds at most 100 names for what it moves aside */
+    remove_sibling_files(".undone-"); /* an undo tries at most 100 names for the replaced file */
     to = fopen(file, "w");
     ck_assert_ptr_nonnull(to);
     fputs(before, to);
     fclose(to);
 }
 
-static enum baton_err tell_rewrite(struct baton_error *error)
+static enum baton_err run_rewrite_and_undo(struct baton_error *error)
 {
     char *words[] = {file, (char *)"/srv/old"};
-    struct args there = {.word = words, .n_words = 2, .to = "/mnt/share"};
-    struct args back = {.word = words, .n_words = 1, .undo = true};
+    struct args there = {.arg = words, .n_args = 2, .to = "/mnt/share"};
+    struct args back = {.arg = words, .n_args = 1, .undo = true};
     enum baton_err err;
 
-    bad_calls_spare(true);
-    put_back();
-    bad_calls_spare(false);
-    err = run(&there, error);
-    bad_calls_spare(true);
-    ERR_clear_error();                             /* which OpenSSL keeps */
-    ck_assert_int_eq(remove_beside(".baton-"), 0); /* none that has not taken its place */
+    bad_calls_suspend(true);
+    reset_files();
+    bad_calls_suspend(false);
+    err = run_rewrite_command(&there, error);
+    bad_calls_suspend(true);
+    ERR_clear_error();                                    /* OpenSSL keeps errors queued */
+    ck_assert_int_eq(remove_sibling_files(".baton-"), 0); /* no temporary file remains */
     if (strcmp(read_text(file), before) != 0) {
         ck_assert_str_eq(read_text(file), after);
         ck_assert_str_eq(read_text(backup), before);
     } else {
         ck_assert_int_ne(err, BATON_OK);
     }
-    bad_calls_spare(false);
+    bad_calls_suspend(false);
     if (err == BATON_OK) {
-        err = run(&back, error);
-        bad_calls_spare(true);
+        err = run_rewrite_command(&back, error);
+        bad_calls_suspend(true);
         ERR_clear_error();
         ck_assert_str_eq(read_text(file), access(backup, F_OK) == 0 ? after : before);
-        bad_calls_spare(false);
+        bad_calls_suspend(false);
     }
-    bad_calls_spare(true);
-    put_back();
-    bad_calls_spare(false);
+    bad_calls_suspend(true);
+    reset_files();
+    bad_calls_suspend(false);
     return err;
 }
 
-static void nothing(void)
+static void do_nothing(void)
 {
 }
 
-/* The settings of a failoverConfig.xml, into one that lacks them and one that has other ones. */
-static enum baton_err tell_failover(struct baton_error *error)
+/* Edits failoverConfig.xml documents that lack the settings or have other values. */
+static enum baton_err run_failover_config_edit(struct baton_error *error)
 {
     static const char *const text[] = {
         "<f:c xmlns:f='u'/>\n",
@@ -173,16 +174,16 @@ static enum baton_err tell_failover(struct baton_error *error)
         ck_assert(err != BATON_OK || strstr(out, "10.9.0.100") != NULL);
         free(out);
     }
-    ERR_clear_error(); /* which OpenSSL keeps */
+    ERR_clear_error(); /* OpenSSL keeps errors queued */
     return err;
 }
 
 int main(void)
 {
-    static const struct story stories[] = {
-        {"rewrite", start_rewrite, stop_rewrite, tell_rewrite},
-        {"failover", begin, nothing, tell_failover},
+    static const struct fault_scenario scenarios[] = {
+        {"rewrite", start_rewrite, stop_rewrite, run_rewrite_and_undo},
+        {"failover", init_openssl_errors, do_nothing, run_failover_config_edit},
     };
 
-    return stories_tell(stories, 2);
+    return run_fault_scenarios(scenarios, 2);
 }

@@ -8,7 +8,8 @@
 
 static struct baton_error error;
 
-static char *edited(const char *text, size_t len, const char *path, const char *ip, int enabled)
+static char *edit_config(
+    const char *text, size_t len, const char *path, const char *ip, int enabled)
 {
     struct failover_settings settings = {(char *)path, (char *)ip, enabled};
     char *out = NULL;
@@ -26,7 +27,7 @@ static char *edited(const char *text, size_t len, const char *path, const char *
 static const struct {
     const char *in, *out;
 } edits[] = {
-    /* as it is after an installation: at any depth, in any order */
+    /* Existing settings, as after an installation: at any depth, in any order. */
     {"\xEF\xBB\xBF<?xml version=\"1.0\"?>\r\n<root>\r\n  <!-- failover -->\r\n  <a><IsEnabled>"
      "False</IsEnabled></a>\r\n\t<SharedSystemFilesPath />\r\n  "
      "<FailoverIPAddress></FailoverIPAddress>"
@@ -41,7 +42,8 @@ static const struct {
      "<f:FailoverIPAddress>1</f:FailoverIPAddress></f:c>",
      "<f:c xmlns:f='u'><f:IsEnabled x='1'>True</f:IsEnabled><f:SharedSystemFilesPath>" SHARE
      "</f:SharedSystemFilesPath><f:FailoverIPAddress>10.9.0.100</f:FailoverIPAddress></f:c>"},
-    /* missing ones at the end of the root, with its line ends and prefix */
+    /* Missing settings are appended to the root element, with the file's line endings and
+     * prefix. */
     {"<c>\r\n</c>", "<c>\r\n  <SharedSystemFilesPath>" SHARE "</SharedSystemFilesPath>\r\n"
                     "  <FailoverIPAddress>10.9.0.100</FailoverIPAddress>\r\n"
                     "  <IsEnabled>True</IsEnabled>\r\n</c>"},
@@ -49,49 +51,49 @@ static const struct {
      "<f:c xmlns:f='u'>\n  <f:SharedSystemFilesPath>" SHARE "</f:SharedSystemFilesPath>\n"
      "  <f:FailoverIPAddress>10.9.0.100</f:FailoverIPAddress>\n"
      "  <f:IsEnabled>True</f:IsEnabled>\n</f:c>\n"},
-    /* what is so already stays as it is, in its own way of writing */
+    /* Settings that already have the right value keep their spelling. */
     {"<c><IsEnabled>\n true </IsEnabled><SharedSystemFilesPath> &#92;\\NAS01\\SmarterMail\\Service"
      "</SharedSystemFilesPath><FailoverIPAddress>10.9.0.100</FailoverIPAddress></c>",
      NULL},
 };
 
-TEST_EACH(settings_are_put_in_and_all_else_stays, COUNT(edits))
+TEST_EACH(settings_are_written_and_all_other_bytes_kept, COUNT(edits))
 {
     const char *in = edits[_i].in, *wanted = edits[_i].out != NULL ? edits[_i].out : in;
-    char *out = edited(in, strlen(in), SHARE, "10.9.0.100", 1);
+    char *out = edit_config(in, strlen(in), SHARE, "10.9.0.100", 1);
     char *again;
 
     ck_assert_msg(out != NULL, "%s", error.text);
     ck_assert_str_eq(out, wanted);
-    again = edited(out, strlen(out), SHARE, "10.9.0.100", 1);
+    again = edit_config(out, strlen(out), SHARE, "10.9.0.100", 1);
     ck_assert_str_eq(again, out);
     free(again);
     free(out);
 }
 
-TEST(some_of_them)
+TEST(only_the_given_settings_change)
 {
     static const char in[] =
         "<c><IsEnabled>True</IsEnabled><SharedSystemFilesPath>x</SharedSystemFilesPath></c>";
-    char *out = edited(in, sizeof in - 1, NULL, NULL, 0);
+    char *out = edit_config(in, sizeof in - 1, NULL, NULL, 0);
 
     ck_assert_str_eq(
         out, "<c><IsEnabled>False</IsEnabled><SharedSystemFilesPath>x</SharedSystemFilesPath></c>");
     free(out);
-    out = edited(in, sizeof in - 1, "a<b&c", NULL, -1);
+    out = edit_config(in, sizeof in - 1, "a<b&c", NULL, -1);
     ck_assert_str_eq(
         out, "<c><IsEnabled>True</IsEnabled><SharedSystemFilesPath>a&lt;b&amp;c"
              "</SharedSystemFilesPath></c>");
     free(out);
-    out = edited(in, sizeof in - 1, NULL, NULL, -1);
+    out = edit_config(in, sizeof in - 1, NULL, NULL, -1);
     ck_assert_str_eq(out, in);
     free(out);
 }
 
-TEST(of_nothing_a_whole_file_is_made)
+TEST(empty_input_produces_a_complete_file)
 {
     struct failover_settings settings;
-    char *out = edited("", 0, SHARE, "10.9.0.100", 1);
+    char *out = edit_config("", 0, SHARE, "10.9.0.100", 1);
 
     ck_assert_str_eq(
         out, "<?xml version=\"1.0\" encoding=\"utf-8\"?>\n<FailoverConfig>\n  "
@@ -122,7 +124,7 @@ TEST(utf_16_stays_utf_16)
     free(got);
 }
 
-TEST(reads_what_is_there)
+TEST(existing_settings_are_read)
 {
     static const char text[] =
         "<c>\n<x><FailoverIPAddress>  10.9.0.100\n</FailoverIPAddress></x>"
@@ -140,18 +142,18 @@ static const struct {
     const char *in, *why;
 } bads[] = {
     {"<c>\n<IsEnabled>True</IsEnabled>\n<a><IsEnabled/></a></c>",
-     "line 3: <IsEnabled> is there twice, also in line 2"},
-    {"<c><FailoverIPAddress/><x:FailoverIPAddress/></c>", "<FailoverIPAddress> is there twice"},
-    {"<c><IsEnabled><IsEnabled/></IsEnabled></c>", "<IsEnabled> is there twice"},
+     "line 3: <IsEnabled> appears twice, also in line 2"},
+    {"<c><FailoverIPAddress/><x:FailoverIPAddress/></c>", "<FailoverIPAddress> appears twice"},
+    {"<c><IsEnabled><IsEnabled/></IsEnabled></c>", "<IsEnabled> appears twice"},
     {"<c>\n<SharedSystemFilesPath><a/></SharedSystemFilesPath></c>",
-     "line 2: <SharedSystemFilesPath> holds more than text"},
-    {"<c><IsEnabled>True<!-- x --></IsEnabled></c>", "<IsEnabled> holds more than text"},
-    {"<c><IsEnabled><![CDATA[True]]></IsEnabled></c>", "<IsEnabled> holds more than text"},
+     "line 2: <SharedSystemFilesPath> must contain only text"},
+    {"<c><IsEnabled>True<!-- x --></IsEnabled></c>", "<IsEnabled> must contain only text"},
+    {"<c><IsEnabled><![CDATA[True]]></IsEnabled></c>", "<IsEnabled> must contain only text"},
     {"<c><IsEnabled>perhaps</IsEnabled></c>", "is \"perhaps\", and neither True nor False"},
     {"<c><IsEnabled>True</c>", "an end tag that does not match its element"},
-    {"<c><IsEnabled>Tr", "it ends in the middle"},
-    {"<!DOCTYPE c><c/>", "it has a DOCTYPE"},
-    {"{}", "'{' outside of the root element"},
+    {"<c><IsEnabled>Tr", "unexpected end of file"},
+    {"<!DOCTYPE c><c/>", "the file has a DOCTYPE"},
+    {"{}", "'{' is not allowed outside the XML root element"},
 };
 
 TEST_EACH(bad_files_are_refused, COUNT(bads))
@@ -161,16 +163,16 @@ TEST_EACH(bad_files_are_refused, COUNT(bads))
 
     ck_assert_int_eq(failover_config_read(in, strlen(in), &settings, &error), BATON_INVALID);
     ck_assert_msg(strstr(error.text, bads[_i].why) != NULL, "%s", error.text);
-    ck_assert_ptr_null(edited(in, strlen(in), SHARE, NULL, 1));
+    ck_assert_ptr_null(edit_config(in, strlen(in), SHARE, NULL, 1));
     ck_assert_msg(strstr(error.text, bads[_i].why) != NULL, "%s", error.text);
 }
 
-TEST(what_can_not_be_written_is_refused)
+TEST(unencodable_value_is_refused)
 {
     static const char in[] = "<?xml version='1.0' encoding='us-ascii'?><c/>";
 
-    ck_assert_ptr_null(edited(in, sizeof in - 1, "\\\\NÄS", NULL, -1));
+    ck_assert_ptr_null(edit_config(in, sizeof in - 1, "\\\\NÄS", NULL, -1));
     ck_assert_ptr_nonnull(strstr(error.text, "can't be written in the file's encoding, us-ascii"));
-    ck_assert_ptr_null(edited(in, sizeof in - 1, "a\xFF", NULL, -1));
+    ck_assert_ptr_null(edit_config(in, sizeof in - 1, "a\xFF", NULL, -1));
     ck_assert_ptr_nonnull(strstr(error.text, "not valid UTF-8"));
 }

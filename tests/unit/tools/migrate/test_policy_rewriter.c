@@ -1,4 +1,4 @@
-/* rewriter, failover_settings and failover_config, as scripts see them. */
+/* Tests the Lua functions rewriter, failover_settings and failover_config. */
 #include "fixtures/simulated/policy_fake.h"
 #include "unit.h"
 
@@ -9,29 +9,29 @@
 static char head[] =
     "init = { step { name = 'a', plan = function() return {} end, run = function()\n";
 
-/* Run a chunk as a step, in a policy of its own: what it returns. */
-static struct fake_end run(const char *chunk)
+/* Runs a Lua chunk as a step of a new policy, and returns the step's result. */
+static struct fake_end run_chunk(const char *chunk)
 {
     char text[4096];
 
     fake_stop();
     fake_start();
     snprintf(text, sizeof text, "%s%s\nend } }", head, chunk);
-    fake_load(fake_with(text));
-    return fake_task(POLICY_STEP_RUN, POLICY_STEP_INDEX(POLICY_INIT, 0), 0, 3600000);
+    fake_load(fake_make_policy(text));
+    return fake_run_task(POLICY_STEP_RUN, POLICY_STEP_INDEX(POLICY_INIT, 0), 0, 3600000);
 }
 
-static void says(const char *chunk, const char *wanted)
+static void assert_returns(const char *chunk, const char *wanted)
 {
-    struct fake_end end = run(chunk);
+    struct fake_end end = run_chunk(chunk);
 
     ck_assert_msg(strcmp(end.detail, wanted) == 0, "%s", end.detail);
     ck_assert_int_eq(end.result.outcome, GROUP_OK);
 }
 
-static void breaks(const char *chunk, const char *wanted)
+static void assert_raises(const char *chunk, const char *wanted)
 {
-    struct fake_end end = run(chunk);
+    struct fake_end end = run_chunk(chunk);
 
     ck_assert_msg(strstr(end.detail, wanted) != NULL, "%s", end.detail);
     ck_assert(end.result.broken);
@@ -39,9 +39,9 @@ static void breaks(const char *chunk, const char *wanted)
 
 FIXTURE(.set_up = fake_start, .tear_down = fake_stop)
 
-TEST(pieces_go_through_a_rewriter)
+TEST(rewriter_accepts_input_in_chunks)
 {
-    says(
+    assert_returns(
         "local r = rewriter { rules = { { from = 'C:\\\\Mail', to = '/srv/mail' } } }\n"
         "local out = r:feed '<d>C:\\\\Ma' .. r:feed 'il\\\\a</' .. r:feed 'd>'\n"
         "local rest, counts = r:finish()\n"
@@ -50,9 +50,9 @@ TEST(pieces_go_through_a_rewriter)
         "<d>/srv/mail/a</d> 1 16 18 8a2b8a");
 }
 
-TEST(paths_with_a_drive_letter_are_named_where_that_is_asked)
+TEST(drive_letter_paths_are_listed_on_request)
 {
-    says(
+    assert_returns(
         "local r = rewriter { drives = 'windows', rules = { { from = 'C:\\\\Mail', to = "
         "'/srv/mail' } } "
         "}\n"
@@ -60,31 +60,31 @@ TEST(paths_with_a_drive_letter_are_named_where_that_is_asked)
         "local rest, counts = r:finish()\n"
         "return true, table.concat(counts.drives, ' ')",
         "D:\\b E:\\c");
-    says(
+    assert_returns(
         "local r = rewriter { rules = {} } r:feed '[\"D:/b\"]'\n"
         "local rest, counts = r:finish()\n"
         "return true, tostring(#counts.drives)",
         "0");
 }
 
-TEST(what_is_wrong_comes_with_its_line)
+TEST(errors_name_their_line)
 {
-    says(
+    assert_returns(
         "local r = rewriter { rules = {}, format = 'json' }\n"
         "local out, why = r:feed '[\\n}    '\n"
         "return out == nil, why",
         "line 2: '}' where a value is expected");
-    says(
+    assert_returns(
         "local r = rewriter { rules = {} }\n"
         "r:feed '<d>' local out, why = r:finish()\n"
         "return out == nil, why",
-        "line 1: it ends in the middle");
+        "line 1: unexpected end of file");
 }
 
-/* More bytes than a policy may have memory, entry by entry. */
-TEST(a_long_file_takes_no_memory)
+/* Streams more bytes than the policy's memory limit, in chunks. */
+TEST(long_file_needs_constant_memory)
 {
-    says(
+    assert_returns(
         "local r = rewriter { rules = { { from = 'C:\\\\Mail', to = '/srv/mail' } } }\n"
         "local piece = ('<p>C:\\\\Mail\\\\x</p>\\n'):rep(12000)\n"
         "local bytes = #r:feed '<d>'\n"
@@ -95,60 +95,68 @@ TEST(a_long_file_takes_no_memory)
         "600000");
 }
 
-TEST(misuse_breaks_a_rule)
+TEST(misuse_raises_an_error)
 {
-    breaks("return rewriter { rules = 5 }", "rewriter wants rules = {");
-    breaks("return rewriter { rules = { { from = 'x' } } }", "a rule of rewriter wants to = ");
-    breaks("return rewriter { rules = { { from = '', to = 'x' } } }", "a path to rewrite is empty");
-    breaks("return rewriter { rules = {}, format = 'ini' }", "there are: auto, xml, json");
-    breaks(
+    assert_raises("return rewriter { rules = 5 }", "rewriter() needs the option rules = {");
+    assert_raises(
+        "return rewriter { rules = { { from = 'x' } } }",
+        "each rule passed to rewriter() must have to = ");
+    assert_raises(
+        "return rewriter { rules = { { from = '', to = 'x' } } }", "a path to rewrite is empty");
+    assert_raises("return rewriter { rules = {}, format = 'ini' }", "there are: auto, xml, json");
+    assert_raises(
         "local r = rewriter { rules = {} } r:feed '[]' r:finish() return r:feed 'x'",
         "this rewriter is finished");
-    breaks("local r = rewriter { rules = {} } return r.feed('x')", "called with a colon");
-    breaks("local r = rewriter { rules = {} } return getmetatable(r).__gc(r)", "");
+    assert_raises("local r = rewriter { rules = {} } return r.feed('x')", "called with a colon");
+    assert_raises("local r = rewriter { rules = {} } return getmetatable(r).__gc(r)", "");
 }
 
-TEST(bytes_go_as_base64)
+TEST(base64_is_encoded_and_decoded)
 {
-    says(
+    assert_returns(
         "return true, to_base64 '' .. '|' .. to_base64 'a' .. '|' .. to_base64 'ab' .. '|' .. "
         "to_base64 'a\\255\\0c'",
         "|YQ==|YWI=|Yf8AYw==");
-    says(
+    assert_returns(
         "local all = {} for i = 0, 255 do all[i + 1] = string.char(i) end\n"
         "all = table.concat(all):rep(1000)\n"
         "for cut = 0, 3 do local some = all:sub(1, -1 - cut)\n"
         "    if from_base64(to_base64(some)) ~= some then return false, cut end\n"
         "end return true, #from_base64(to_base64(all))",
         "256000");
-    says("local b, why = from_base64 'YQ=' return b == nil, why", "it is not base64");
-    says("local b, why = from_base64 'Y Q=' return b == nil, why", "it is not base64");
-    says("local b, why = from_base64 'a\\0==' return b == nil, why", "it is not base64");
-    says("return true, #from_base64 ''", "0");
-    says("local b, why = from_base64 '====' return b == nil, why", "it is not base64");
-    breaks("return from_base64 {}", "string expected");
-    breaks("local s = ('x'):rep(300000) for i = 1, 1000 do to_base64(s) end", "used up its budget");
+    assert_returns(
+        "local b, why = from_base64 'YQ=' return b == nil, why", "the text is not base64");
+    assert_returns(
+        "local b, why = from_base64 'Y Q=' return b == nil, why", "the text is not base64");
+    assert_returns(
+        "local b, why = from_base64 'a\\0==' return b == nil, why", "the text is not base64");
+    assert_returns("return true, #from_base64 ''", "0");
+    assert_returns(
+        "local b, why = from_base64 '====' return b == nil, why", "the text is not base64");
+    assert_raises("return from_base64 {}", "string expected");
+    assert_raises(
+        "local s = ('x'):rep(300000) for i = 1, 1000 do to_base64(s) end", "used up its budget");
 }
 
-TEST(failover_settings_are_read_and_put)
+TEST(failover_settings_are_read_and_written)
 {
-    says(
+    assert_returns(
         "local s = failover_settings '<c><IsEnabled>False</IsEnabled><FailoverIPAddress>1"
         "</FailoverIPAddress></c>'\n"
         "return s.IsEnabled == false and s.SharedSystemFilesPath == nil, s.FailoverIPAddress",
         "1");
-    says(
+    assert_returns(
         "return true, (failover_config('<c><IsEnabled>False</IsEnabled></c>', { IsEnabled = true, "
         "SharedSystemFilesPath = '\\\\\\\\NAS01' }))",
         "<c><IsEnabled>True</IsEnabled>  <SharedSystemFilesPath>\\\\NAS01</SharedSystemFilesPath>\n"
         "</c>");
-    says(
+    assert_returns(
         "local s, why = failover_settings '<c>' return s == nil, why",
-        "line 1: it ends in the middle");
-    says(
+        "line 1: unexpected end of file");
+    assert_returns(
         "local s, why = failover_config('<c><IsEnabled/><IsEnabled/></c>', {}) return s == nil, "
         "why",
-        "line 1: <IsEnabled> is there twice, also in line 1");
-    breaks("return failover_config('', { IsEnabled = 1 })", "IsEnabled wants true or false");
-    breaks("return failover_config('', { FailoverIPAddress = {} })", "wants a text");
+        "line 1: <IsEnabled> appears twice, also in line 1");
+    assert_raises("return failover_config('', { IsEnabled = 1 })", "IsEnabled wants true or false");
+    assert_raises("return failover_config('', { FailoverIPAddress = {} })", "wants a text");
 }

@@ -24,7 +24,7 @@ static const struct change {
     const char *in, *out;
     int replaced;
 } changes[] = {
-    /* what the document asks for */
+    /* The basic case. */
     {to_nas, "<d><path>C:\\SmarterMail\\Domains\\mydomain.com</path></d>",
      "<d><path>" NAS "\\Domains\\mydomain.com</path></d>", 1},
     {to_nas, "<d path=\"C:\\SmarterMail\"/>", "<d path=\"" NAS "\"/>", 1},
@@ -32,11 +32,11 @@ static const struct change {
     /* any case, either slash */
     {to_nas, "<d>c:/SMARTERMAIL/Domains</d>", "<d>" NAS "\\Domains</d>", 1},
     {to_nas, "<d>c:\\smartermail\\dOMAINS</d>", "<d>" NAS "\\dOMAINS</d>", 1},
-    /* one path is what it is, however it is written */
+    /* Old and new prefix differ only in spelling: no change. */
     {alike, "<d>/srv/mail/x \\SRV\\MAIL</d>", NULL, 0},
-    /* Linux tells large letters from small ones */
+    /* Linux paths are case-sensitive. */
     {to_mount, "<d>/var/lib/SmarterMail/x /VAR/lib/smartermail</d>", NULL, 0},
-    /* what leads up again at once is another folder */
+    /* A prefix followed by ".." names another directory. */
     {to_mount, "<d>/var/lib/smartermail/../disk2 /var/lib/smartermail/..</d>", NULL, 0},
     {to_mount, "<d>/var/lib/smartermail/..a /var/lib/smartermail/.</d>",
      "<d>/srv/mail/..a /srv/mail/.</d>", 2},
@@ -49,22 +49,22 @@ static const struct change {
     {to_nas, "<d>XC:\\SmarterMail\\x \\C:\\SmarterMail _C:\\SmarterMail</d>", NULL, 0},
     {to_nas, "<d><a>C:\\Smarter</a>Mail</d>", NULL, 0},
     {to_nas, "<d>C:\\Smarter<!-- -->Mail</d>", NULL, 0},
-    /* at the end of a value, a line, in lists */
+    /* A prefix at the end of a value or line, and in lists. */
     {to_nas, "<d>C:\\SmarterMail</d>", "<d>" NAS "</d>", 1},
     {to_nas, "<d>\n  C:\\SmarterMail\n  </d>", "<d>\n  " NAS "\n  </d>", 1},
     {to_nas, "<d>C:\\SmarterMail;C:\\SmarterMail\\a,C:\\SmarterMail</d>",
      "<d>" NAS ";" NAS "\\a," NAS "</d>", 3},
     {to_nas, "<d>run \"C:\\SmarterMail\\x y\" in:C:\\SmarterMail|</d>",
      "<d>run \"" NAS "\\x y\" in:" NAS "|</d>", 2},
-    /* where it only seems to begin */
+    /* A partial match followed by a real one. */
     {to_nas, "<d>C:\\SmarterC:\\SmarterMail C:C:\\SmarterMail\\</d>",
      "<d>C:\\SmarterC:\\SmarterMail C:" NAS "\\</d>", 1},
     {to_nas, "<d>C:\\Smar C:\\SmarterMail\\</d>", "<d>C:\\Smar " NAS "\\</d>", 1},
-    /* the longest wins */
+    /* The longest prefix wins. */
     {two, "<d>C:\\SmarterMail\\Spool\\1 ;C:\\SmarterMail\\Spool2;C:\\SmarterMail\\Spoo</d>",
      "<d>D:\\Spool\\1 ;" NAS "\\Spool2;" NAS "\\Spoo</d>", 3},
     {two, "<d>c:\\smartermail\\spool</d>", "<d>D:\\Spool</d>", 1},
-    /* references are read, and what is put in is written as one */
+    /* Character references are decoded, and the replacement is escaped. */
     {to_nas, "<d>C&#58;&#x5C;Smarter&#77;ail&#92;a&amp;b</d>", "<d>" NAS "&#92;a&amp;b</d>", 1},
     {to_nas, "<d>&#67;:\\SmarterMai</d>", NULL, 0},
     {plain, "<d a='C:\\Mail\\x'>C:\\Mail</d>",
@@ -72,17 +72,17 @@ static const struct change {
     {plain, "<d><![CDATA[C:\\Mail\\x]]></d>", "<d><![CDATA[D:\\a&b<c>'\"\\x]]></d>", 1},
     {to_nas, "<d><![CDATA[C:\\SmarterMail]]]]></d>", "<d><![CDATA[" NAS "]]]]></d>", 1},
     {to_nas, "<d><![CDATA[a]]b]]]>C:\\SmarterMail</d>", "<d><![CDATA[a]]b]]]>" NAS "</d>", 1},
-    /* not in comments, names, instructions */
+    /* Comments, names and processing instructions are not rewritten. */
     {to_nas, "<!-- C:\\SmarterMail --><?x C:\\SmarterMail?><d>x</d><!--C:\\SmarterMail-->", NULL,
      0},
     {to_mount, "<d><var>/var/lib/smartermail/x</var></d>", "<d><var>/srv/mail/x</var></d>", 1},
     {to_mount, "<d>/mnt/var/lib/smartermail host:/var/lib/smartermail //var/lib/smartermail</d>",
      NULL, 0},
-    /* the rest follows the only kind of slash that is put in */
+    /* The rest of the path gets the new prefix's kind of slash. */
     {to_linux, "<d a='x'>C:\\SmarterMail\\Domains\\a b/c;D:\\e</d>",
      "<d a='x'>/srv/mail/Domains/a b/c;D:\\e</d>", 1},
     {to_windows, "<d>/var/lib/smartermail/Domains/a</d>", "<d>" NAS "\\Domains\\a</d>", 1},
-    /* other scripts, case too */
+    /* Non-ASCII paths, also compared case-insensitively. */
     {swedish, "<d>d:\\ärenden\\ÖL\\x</d>", "<d>\\\\NÄS\\Öl\\x</d>", 1},
     {swedish, "<d>D:\\Ärenden\\Ölen D:\\arenden\\ol</d>", NULL, 0},
     {to_nas, "<d>ÄC:\\SmarterMail 日C:\\SmarterMail</d>", NULL, 0},
@@ -101,7 +101,7 @@ static const struct change {
      "{\"/srv/mail/x\":{\"a\":[null,true,false,0,{}]}}", 1},
     {to_linux, "[\"C:\\\\SmarterMail\\\\a\\\\b\", \"D:\\\\x\"]", "[\"/srv/mail/a/b\", \"D:\\\\x\"]",
      1},
-    /* what would grow with each time stays as it is */
+    /* A path that already has the new prefix is kept; it would grow on every run. */
     {deeper, "[\"/srv/a\", \"/srv/mail/b\", \"/srv/mailbox\", \"/srv\", \"/srv/mail\"]",
      "[\"/srv/mail/a\", \"/srv/mail/b\", \"/srv/mail/mailbox\", \"/srv/mail\", \"/srv/mail\"]", 3},
     /* nothing to do */
@@ -142,13 +142,13 @@ TEST_EACH(prefixes_are_rewritten_and_nothing_else, COUNT(changes))
     const char *out = change->out != NULL ? change->out : change->in;
 
     if (change->replaced < 0) {
-        return; /* not well-formed: see below */
+        return; /* not well-formed */
     }
     ck_change(change, change->in, strlen(change->in), out, strlen(out));
 }
 
-/* UTF-8 to UTF-16 with its mark; malloc'd. */
-static char *wide(const char *text, bool big, size_t *len)
+/* Converts UTF-8 to UTF-16 with a byte order mark. The caller frees the result. */
+static char *encode_utf16(const char *text, bool big, size_t *len)
 {
     size_t left = strlen(text), n = 0;
     char *out = malloc(4 * left + 4);
@@ -180,15 +180,15 @@ static char *wide(const char *text, bool big, size_t *len)
     return out;
 }
 
-TEST_EACH(the_same_in_utf_16, COUNT(changes))
+TEST_EACH(prefixes_are_rewritten_in_utf_16, COUNT(changes))
 {
     const struct change *change = &changes[_i];
     size_t in_len, out_len;
     int big;
 
     for (big = 0; big < 2 && change->replaced >= 0; big++) {
-        char *in = wide(change->in, big, &in_len);
-        char *out = wide(change->out != NULL ? change->out : change->in, big, &out_len);
+        char *in = encode_utf16(change->in, big, &in_len);
+        char *out = encode_utf16(change->out != NULL ? change->out : change->in, big, &out_len);
 
         ck_change(change, in, in_len, out, out_len);
         free(in);
@@ -196,7 +196,7 @@ TEST_EACH(the_same_in_utf_16, COUNT(changes))
     }
 }
 
-TEST(a_mark_line_ends_and_comments_stay)
+TEST(bom_line_endings_and_comments_are_kept)
 {
     static const char in[] = "\xEF\xBB\xBF<?xml version='1.0' encoding='utf-8' ?>\r\n"
                              "<!-- C:\\SmarterMail\\ \t -->\r\n\r\n<d  a = 'C:\\SmarterMail'\t>\r"
@@ -224,7 +224,8 @@ TEST(single_byte_encodings_stay)
          DECLARED("IBM850") "<d>\\\\N\x8ES\\\x99l</d>"},
         {"<?xml version='1.0'  encoding = 'UTF-8'?><d>D:\\Ärenden\\Öl</d>",
          "<?xml version='1.0'  encoding = 'UTF-8'?><d>\\\\NÄS\\Öl</d>"},
-        {"<?xml version='1.0'?><d encoding='IBM850'>D:\\Ärenden\\Öl</d>", /* no declaration's */
+        /* not in the XML declaration */
+        {"<?xml version='1.0'?><d encoding='IBM850'>D:\\Ärenden\\Öl</d>",
          "<?xml version='1.0'?><d encoding='IBM850'>\\\\NÄS\\Öl</d>"},
     };
     size_t i;
@@ -236,8 +237,8 @@ TEST(single_byte_encodings_stay)
     }
 }
 
-/* Whatever the size of a piece: a long file, where values and pieces end together. */
-TEST(a_long_file)
+/* In a long file, values end on chunk boundaries; the chunk size must not matter. */
+TEST(long_file_is_rewritten_with_any_chunk_size)
 {
     size_t n = 20000, in_len = 0, out_len = 0, i;
     char *in = malloc(n * 80), *out = malloc(n * 80);
@@ -265,7 +266,7 @@ TEST(a_long_file)
     free(out);
 }
 
-TEST(twice_is_once)
+TEST(rewriting_is_idempotent)
 {
     size_t i;
 
@@ -282,42 +283,42 @@ TEST(twice_is_once)
     }
 }
 
-/* ---- Paths that stay on a drive ---- */
+/* ---- Local paths that no rule rewrites ---- */
 
-static void tell(void *arg, const char *path)
+static void append_path(void *arg, const char *path)
 {
-    char *told = arg;
+    char *reported = arg;
 
-    strcat(strcat(told, "["), path);
-    strcat(told, "]");
+    strcat(strcat(reported, "["), path);
+    strcat(reported, "]");
 }
 
-static bool nowhere(void *arg, const char *bytes, size_t len)
+static bool discard_output(void *arg, const char *bytes, size_t len)
 {
     (void)arg, (void)bytes, (void)len;
     return true;
 }
 
 static const struct {
-    const char *in, *told;
+    const char *in, *reported;
     bool linux_paths;
 } drives[] = {
     {"<d a='D:\\More Mail\\b.com'>e:/Spool/</d>", "[D:\\More Mail\\b.com][e:/Spool/]", false},
     {"[\"D:\\\\Mail (old)\\\\it's\", \"F:\\\\\"]", "[D:\\Mail (old)\\it's][F:\\]", false},
     {"<d>D:\\a;E:\\b, run \"G:\\c d\" x\nH:\\&#228;&amp; </d>",
      "[D:\\a][E:\\b][G:\\c d][H:\\\xC3\xA4&]", false},
-    /* what a rule rewrites, and what it says may stay */
+    /* Not reported: paths that a rule rewrites, or maps to themselves. */
     {"<d>C:\\SmarterMail\\a;K:\\Kept\\b;K:\\Kept2</d>", "[K:\\Kept2]", false},
     {"<d>D:\\x C:\\SmarterMail\\a</d>", "[D:\\x]", false},
-    /* no such path */
+    /* Not drive paths. */
     {"<d>\\\\NAS\\D:\\x https://y/z D: D:x 12:/3 a</d>", "", false},
     {"<D a='x'><!-- D:\\x --><?x D:\\x?></D>", "", false},
-    /* of Linux: what is a path from its beginning */
+    /* On Linux, only values that begin with a path are reported. */
     {"<d a='/srv/more mail'>/var/b</d>", "[/srv/more mail][/var/b]", true},
     {"[\"/a\", \"https://y/z\", \"in/out\", \"a /b\", \"/\", \"D:\\\\x\"]", "[/a]", true},
 };
 
-TEST_EACH(paths_that_stay_on_a_drive_are_told, COUNT(drives))
+TEST_EACH(remaining_local_paths_are_reported, COUNT(drives))
 {
     static const struct rewrite_rule rules[] = {{"C:\\SmarterMail", NAS}, {"K:\\Kept", "K:\\Kept"}};
     const char *in = drives[_i].in;
@@ -327,21 +328,21 @@ TEST_EACH(paths_that_stay_on_a_drive_are_told, COUNT(drives))
         struct baton_error error;
         struct rewrite_count count;
         struct rewrite *rewrite;
-        char told[200] = "";
+        char reported[200] = "";
 
         ck_assert_int_eq(
-            rewrite_new(rules, 2, REWRITE_AUTO, nowhere, NULL, &rewrite, &error), BATON_OK);
-        rewrite_tell_drives(rewrite, drives[_i].linux_paths, tell, told);
+            rewrite_new(rules, 2, REWRITE_AUTO, discard_output, NULL, &rewrite, &error), BATON_OK);
+        rewrite_set_unmatched_path_callback(rewrite, drives[_i].linux_paths, append_path, reported);
         for (at = 0; at < len; at += piece) {
             ck_assert_int_eq(rewrite_feed(rewrite, in + at, piece, &error), BATON_OK);
         }
         ck_assert_int_eq(rewrite_end(rewrite, &count, &error), BATON_OK);
-        ck_assert_str_eq(told, drives[_i].told);
+        ck_assert_str_eq(reported, drives[_i].reported);
         rewrite_free(rewrite);
     }
 }
 
-TEST(sums_are_those_of_the_bytes)
+TEST(checksums_are_sha256_of_input_and_output)
 {
     struct tried tried = rewrite_try("[]", 2, none, REWRITE_JSON, 1);
 
@@ -351,7 +352,7 @@ TEST(sums_are_those_of_the_bytes)
     free(tried.out);
 }
 
-TEST(rules_that_are_none_are_refused)
+TEST(invalid_rules_are_refused)
 {
     static const char *const wrong[][3] = {
         {"", NAS, NULL},      {"C:\\x", "", NULL},    {"/", "/srv", NULL},

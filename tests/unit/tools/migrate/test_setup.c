@@ -1,4 +1,4 @@
-/* `baton init` as a person or a script meets it, on tests/unit/tools/migrate/setup.lua. */
+/* Tests `baton init` with the policy tests/unit/tools/migrate/setup.lua. */
 #include "fixtures/cli_fixture.h"
 #include "fixtures/simulated/sim_daemon.h"
 #include "unit.h"
@@ -15,8 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* <set>s of the policy, and what else is in the configuration. */
-static void configure(const char *sets)
+/* Writes baton.xml, with `sets` inside <policy>. */
+static void write_config(const char *sets)
 {
     char text[2048];
 
@@ -29,223 +29,229 @@ static void configure(const char *sets)
         "<node name=\"server02\" address=\"127.0.0.2\" priority=\"2\"><ssh port=\"1\"/></node>\n"
         "</group></baton>\n",
         cli_path(""), sets);
-    cli_put("baton.xml", text);
+    cli_write_file("baton.xml", text);
 }
 
-static void up(void)
+static void set_up(void)
 {
-    cli_up();
+    cli_set_up();
     unsetenv("BATON_SOCKET");
     ck_assert_int_eq(mkdir(cli_path("share"), 0700), 0);
-    configure("");
+    write_config("");
 }
 
-/* The record and all of it are of no concern for what a step did. */
-static void story_is(const char *wanted)
+/* Asserts what the steps really did, by their own log rather than Baton's record. */
+static void assert_step_log(const char *wanted)
 {
-    const char *story = cli_get("share/story");
+    const char *log = cli_read_file("share/story");
 
-    ck_assert_msg(strcmp(story, wanted) == 0, "the story is:\n%sand not:\n%s", story, wanted);
+    ck_assert_msg(strcmp(log, wanted) == 0, "the step log is:\n%sand not:\n%s", log, wanted);
 }
 
-/* ---- Before anything is done ------------------------------------------------------------- */
+/* ---- Dry runs and refusals ---- */
 
-FIXTURE(.set_up = up, .tear_down = cli_down)
+FIXTURE(.set_up = set_up, .tear_down = cli_tear_down)
 
-TEST(a_dry_run_says_all_and_changes_nothing)
+TEST(dry_run_lists_all_steps_and_changes_nothing)
 {
-    cli_run(cli_here("init mail --dry-run"));
-    cli_ends(0);
-    cli_says("baton init mail: 7 steps on server01 (primary), server02. This is a dry run");
-    cli_says("would run    1/7 the mark one\n        mail: touch ");
-    cli_says("/share/one\n        and more\n");
-    cli_says("would run    3/7 a long copy, server01\n        server01: rsync /a /b\n");
-    cli_says("waits        4/7 seen to be done: this will be for you to do\n        Make the file "
-             "seen.\n"
-             "        By hand.\n");
-    cli_says("Nothing was changed. To do it: baton init mail\n");
-    cli_says_not("\033");
-    cli_says_not("\r");
-    ck_assert(!cli_has("state"));
-    story_is("");
+    cli_run(cli_add_config("init mail --dry-run"));
+    cli_expect_exit(0);
+    cli_expect("baton init mail: 7 steps on server01 (primary), server02. This is a dry run");
+    cli_expect("would run    1/7 the mark one\n        mail: touch ");
+    cli_expect("/share/one\n        and more\n");
+    cli_expect("would run    3/7 a long copy, server01\n        server01: rsync /a /b\n");
+    cli_expect("waits        4/7 seen to be done: you will have to do this manually\n        Make "
+               "the file "
+               "seen.\n"
+               "        By hand.\n");
+    cli_expect("Nothing was changed. To run the steps: baton init mail\n");
+    cli_expect_not("\033");
+    cli_expect_not("\r");
+    ck_assert(!cli_has_file("state"));
+    assert_step_log("");
 }
 
-/* Whatever a plan asks for: what acts is not made. */
-TEST(a_plan_that_acts_does_not)
+/* A dry run refuses commands with an effect, even from a step's plan function. */
+TEST(dry_run_refuses_a_plan_with_side_effects)
 {
-    configure("<set name=\"acting_plan\" value=\"yes\"/>");
-    cli_run(cli_here("init mail --dry-run"));
-    cli_ends(1);
-    cli_says("unknown      1/7 the mark one: would run on the controller (service.start): touch ");
-    cli_says("1 step can't be planned; nothing was changed");
+    write_config("<set name=\"acting_plan\" value=\"yes\"/>");
+    cli_run(cli_add_config("init mail --dry-run"));
+    cli_expect_exit(1);
+    cli_expect(
+        "unknown      1/7 the mark one: would run on the controller (service.start): touch ");
+    cli_expect("1 step can't be planned; nothing was changed");
 }
 
-TEST(without_a_terminal_it_wants_yes)
+TEST(yes_option_is_required_without_a_terminal)
 {
-    cli_run(cli_here("init mail"));
-    cli_ends(1);
-    cli_says("there is no terminal to ask on: add --yes to begin, or --dry-run");
-    story_is("");
-    cli_run(cli_here("init mail --undo"));
-    cli_ends(0);
-    cli_says("There is nothing to take back");
+    cli_run(cli_add_config("init mail"));
+    cli_expect_exit(1);
+    cli_expect("there is no terminal to ask on: add --yes to begin, or --dry-run");
+    assert_step_log("");
+    cli_run(cli_add_config("init mail --undo"));
+    cli_expect_exit(0);
+    cli_expect("There is nothing to undo");
 }
 
-TEST(what_is_not_there_is_said)
+TEST(missing_group_or_steps_are_reported)
 {
-    cli_run(cli_here("init news --dry-run"));
-    cli_ends(1);
-    cli_says("baton.xml: there is no group news");
-    cli_run(cli_here("migrate mail --dry-run"));
-    cli_ends(1);
-    cli_says("this policy has no steps for baton migrate (migrate = { … })");
+    cli_run(cli_add_config("init news --dry-run"));
+    cli_expect_exit(1);
+    cli_expect("baton.xml: there is no group news");
+    cli_run(cli_add_config("migrate mail --dry-run"));
+    cli_expect_exit(1);
+    cli_expect("this policy has no steps for baton migrate (migrate = { … })");
 }
 
-/* Whoever may write it would command the servers. */
+/* Anybody who can write the configuration could run commands on the servers. */
 TEST(a_configuration_that_others_may_write_is_refused)
 {
-    configure("<set name=\"without\" value=\"copy seen told\"/>");
+    write_config("<set name=\"without\" value=\"copy seen told\"/>");
     ck_assert_int_eq(chmod(cli_path("baton.xml"), 0664), 0);
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("baton.xml can be written by its group (mode 0664): chmod g-w");
-    story_is("");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("baton.xml can be written by its group (mode 0664): chmod g-w");
+    assert_step_log("");
 }
 
-/* ---- One run after another --------------------------------------------------------------- */
+/* ---- Resuming and undoing ---- */
 
-TEST(goes_on_where_it_stopped_and_then_has_nothing_to_do)
+TEST(init_resumes_where_it_stopped_until_all_is_done)
 {
     struct stat status;
 
-    cli_put("share/go", "");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("done         1/7 the mark one: made\n");
-    cli_says("done         2/7 the mark two, server01: made\n");
-    cli_says("            server01: 100 %, 2.0 MB, 20 files");
-    cli_says("done         3/7 a long copy, server01: copied, 2.0 MB in 20 files");
-    cli_says("waits        4/7 seen to be done: this is for you to do; now: seen\n        Make the "
-             "file seen.\n");
-    cli_says(
-        "stopped at step 4 of 7. To go on: baton init mail; to take back what was done: baton init "
-        "mail --undo");
-    cli_says_not("\033");
-    cli_says_not("\r");
-    cli_run(cli_here("init mail --yes")); /* it is not there yet */
-    cli_ends(1);
-    cli_says("done before  3/7 a long copy, server01: 20");
-    cli_says("waits        4/7 seen to be done: this is for you to do; now: seen\n");
-    cli_put("share/seen", "");
-    cli_run(cli_here("init mail --yes")); /* what nobody can look at is asked for once */
-    cli_ends(1);
-    cli_says("done         4/7 seen to be done: seen\n");
-    cli_says("waits        5/7 told to be done: this is for you to do\n        Think of it.\n");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(0);
-    cli_says("done         5/7 told to be done: confirmed by you\n");
-    cli_says("All is done. Now let batond guard mail");
-    story_is("do one\ndo two\ndo copy\ndo bare\ndo last\n");
-    cli_run(cli_here("init mail")); /* nothing to begin: it needs no yes */
-    cli_ends(0);
-    cli_says("done before  7/7 the mark last: 20");
-    cli_says("There is nothing left to do");
-    story_is("do one\ndo two\ndo copy\ndo bare\ndo last\n");
+    cli_write_file("share/go", "");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("done         1/7 the mark one: made\n");
+    cli_expect("done         2/7 the mark two, server01: made\n");
+    cli_expect("            server01: 100 %, 2.0 MB, 20 files");
+    cli_expect("done         3/7 a long copy, server01: copied, 2.0 MB in 20 files");
+    cli_expect("waits        4/7 seen to be done: you must do this manually; current status: "
+               "seen\n        Make the "
+               "file seen.\n");
+    cli_expect("stopped at step 4 of 7. To continue: baton init mail; to undo the completed steps: "
+               "baton init "
+               "mail --undo");
+    cli_expect_not("\033");
+    cli_expect_not("\r");
+    cli_run(cli_add_config("init mail --yes")); /* the file "seen" does not exist yet */
+    cli_expect_exit(1);
+    cli_expect("done before  3/7 a long copy, server01: 20");
+    cli_expect(
+        "waits        4/7 seen to be done: you must do this manually; current status: seen\n");
+    cli_write_file("share/seen", "");
+    /* a step without a status check stops the run once */
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("done         4/7 seen to be done: seen\n");
+    cli_expect(
+        "waits        5/7 told to be done: you must do this manually\n        Think of it.\n");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(0);
+    cli_expect("done         5/7 told to be done: confirmed by you\n");
+    cli_expect("All is done. Now let batond guard mail");
+    assert_step_log("do one\ndo two\ndo copy\ndo bare\ndo last\n");
+    cli_run(cli_add_config("init mail")); /* nothing to begin: it needs no yes */
+    cli_expect_exit(0);
+    cli_expect("done before  7/7 the mark last: 20");
+    cli_expect("There is nothing left to do");
+    assert_step_log("do one\ndo two\ndo copy\ndo bare\ndo last\n");
     ck_assert_int_eq(stat(cli_path("state/setup/mail-init.json"), &status), 0);
     ck_assert_uint_eq(status.st_mode & 0777, 0600);
 }
 
-#define ONLY_MARKS "<set name=\"without\" value=\"copy seen told\"/>"
+#define ONLY_MARKER_STEPS "<set name=\"without\" value=\"copy seen told\"/>"
 
-TEST(what_is_so_already_is_left_and_not_undone)
+TEST(step_that_was_already_satisfied_is_skipped_and_not_undone)
 {
-    configure(ONLY_MARKS);
-    cli_put("share/two", "");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(0);
-    cli_says("already ok   2/4 the mark two, server01: two\n");
-    cli_run(cli_here("init mail --undo --yes"));
-    cli_ends(0);
-    cli_says("stays        2/4 the mark two, server01: Baton did not change it\n");
-    ck_assert(cli_has("share/two"));
-    ck_assert(!cli_has("share/one"));
-    story_is(
+    write_config(ONLY_MARKER_STEPS);
+    cli_write_file("share/two", "");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(0);
+    cli_expect("already ok   2/4 the mark two, server01: two\n");
+    cli_run(cli_add_config("init mail --undo --yes"));
+    cli_expect_exit(0);
+    cli_expect("stays        2/4 the mark two, server01: Baton did not change it\n");
+    ck_assert(cli_has_file("share/two"));
+    ck_assert(!cli_has_file("share/one"));
+    assert_step_log(
         "do one\ndo bare\ndo last\nundo last with memo\nundo bare with memo\nundo one with memo\n");
-    ck_assert(cli_has("state/setup/mail-init.undone.json"));
-    cli_run(cli_here("init mail --yes")); /* from the start again */
-    cli_ends(0);
-    cli_says("done         1/4 the mark one: made\n");
+    ck_assert(cli_has_file("state/setup/mail-init.undone.json"));
+    cli_run(cli_add_config("init mail --yes")); /* from the start again */
+    cli_expect_exit(0);
+    cli_expect("done         1/4 the mark one: made\n");
 }
 
-TEST(a_step_that_fails_ends_it_and_is_tried_again)
+TEST(failed_step_stops_the_run_and_is_retried)
 {
-    configure(ONLY_MARKS);
-    cli_put("share/fail-two", "");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("failed       2/4 the mark two, server01: it does not want to\n");
-    cli_says("stopped at step 2 of 4");
+    write_config(ONLY_MARKER_STEPS);
+    cli_write_file("share/fail-two", "");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("failed       2/4 the mark two, server01: it does not want to\n");
+    cli_expect("stopped at step 2 of 4");
     unlink(cli_path("share/fail-two"));
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(0);
-    cli_says("done before  1/4");
-    cli_says("done         2/4");
-    story_is("do one\ndo two\ndo two\ndo bare\ndo last\n");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(0);
+    cli_expect("done before  1/4");
+    cli_expect("done         2/4");
+    assert_step_log("do one\ndo two\ndo two\ndo bare\ndo last\n");
 }
 
-TEST(what_can_not_be_seen_is_not_touched)
+TEST(step_with_unknown_status_is_not_run)
 {
-    configure(ONLY_MARKS);
-    cli_put("share/blind", "");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("unknown      1/4 the mark one: nobody can look\n");
-    story_is("");
+    write_config(ONLY_MARKER_STEPS);
+    cli_write_file("share/blind", "");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("unknown      1/4 the mark one: nobody can look\n");
+    assert_step_log("");
 }
 
-TEST(an_undo_that_fails_goes_on_there)
+TEST(failed_undo_resumes_at_the_failed_step)
 {
-    configure(ONLY_MARKS);
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(0);
-    cli_put("share/fail-two", "");
-    cli_run(cli_here("init mail --undo --yes"));
-    cli_ends(1);
-    cli_says("undone       3/4");
-    cli_says("failed       2/4");
-    cli_says("not all is taken back. To go on: baton init mail --undo");
-    ck_assert(cli_has("share/one"));
+    write_config(ONLY_MARKER_STEPS);
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(0);
+    cli_write_file("share/fail-two", "");
+    cli_run(cli_add_config("init mail --undo --yes"));
+    cli_expect_exit(1);
+    cli_expect("undone       3/4");
+    cli_expect("failed       2/4");
+    cli_expect("the undo is incomplete. To continue: baton init mail --undo");
+    ck_assert(cli_has_file("share/one"));
     unlink(cli_path("share/fail-two"));
-    cli_run(cli_here("init mail --undo --dry-run"));
-    cli_ends(0);
-    cli_says("would run    2/4 the mark two, server01: would be undone\n");
-    cli_says_not("3/4");
-    cli_run(cli_here("init mail --undo --yes"));
-    cli_ends(0);
-    ck_assert(!cli_has("share/one"));
+    cli_run(cli_add_config("init mail --undo --dry-run"));
+    cli_expect_exit(0);
+    cli_expect("would run    2/4 the mark two, server01: would be undone\n");
+    cli_expect_not("3/4");
+    cli_run(cli_add_config("init mail --undo --yes"));
+    cli_expect_exit(0);
+    ck_assert(!cli_has_file("share/one"));
 }
 
-/* It may have been done, or half done; what it said is lost. */
-TEST(killed_in_the_middle_it_goes_on)
+/* The interrupted step may be complete or partial; its result is lost. */
+TEST(init_resumes_after_being_killed)
 {
-    struct cli cli = cli_begin(cli_here("init mail --yes"));
+    struct cli cli = cli_begin(cli_add_config("init mail --yes"));
 
-    cli_wait_for("share/pid");
+    cli_wait_for_file("share/pid");
     kill(cli.pid, SIGKILL);
     cli_end(&cli);
-    cli_ends(128 + SIGKILL);
-    ck_assert_ptr_nonnull(strstr(cli_get("state/setup/mail-init.json"), "\"running\""));
-    cli_put("share/go", ""); /* also ends the copy that is left over */
-    cli_put("share/seen", "");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("done before  2/7");
-    cli_says("done         3/7");
-    cli_says("waits        5/7");
-    story_is("do one\ndo two\ndo copy\ndo copy\n");
+    cli_expect_exit(128 + SIGKILL);
+    ck_assert_ptr_nonnull(strstr(cli_read_file("state/setup/mail-init.json"), "\"running\""));
+    cli_write_file("share/go", ""); /* also ends the copy that is left over */
+    cli_write_file("share/seen", "");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("done before  2/7");
+    cli_expect("done         3/7");
+    cli_expect("waits        5/7");
+    assert_step_log("do one\ndo two\ndo copy\ndo copy\n");
 }
 
-/* Gone, or waiting for init to take note of its end. */
+/* Returns true if the process is gone or a zombie. */
 static bool has_ended(pid_t pid)
 {
     char path[64], state = 'Z';
@@ -268,129 +274,129 @@ TEST_EACH(a_signal_ends_the_step_and_its_program, 2)
     pid_t copy;
 
     signal(SIGHUP, SIG_DFL);
-    cli = cli_begin(cli_here("init mail --yes"));
-    cli_wait_for("share/pid");
+    cli = cli_begin(cli_add_config("init mail --yes"));
+    cli_wait_for_file("share/pid");
     do {
-        copy = atoi(cli_get("share/pid"));
+        copy = atoi(cli_read_file("share/pid"));
     } while (copy == 0);
     kill(cli.pid, signals[_i]);
     cli_end(&cli);
-    cli_ends(1);
-    cli_says("stopped      3/7 a long copy, server01: stopped");
-    cli_says("stopped at step 3 of 7. To go on: baton init mail");
+    cli_expect_exit(1);
+    cli_expect("stopped      3/7 a long copy, server01: stopped");
+    cli_expect("stopped at step 3 of 7. To continue: baton init mail");
     ck_assert(has_ended(copy));
-    cli_run(cli_here("init mail --undo --yes"));
-    cli_ends(0);
-    cli_says("stays        3/7 a long copy, server01: this step has no undo\n");
-    story_is("do one\ndo two\ndo copy\nundo two with memo\nundo one with memo\n");
+    cli_run(cli_add_config("init mail --undo --yes"));
+    cli_expect_exit(0);
+    cli_expect("stays        3/7 a long copy, server01: this step has no undo\n");
+    assert_step_log("do one\ndo two\ndo copy\nundo two with memo\nundo one with memo\n");
 }
 
-TEST(what_was_done_is_looked_at_again_in_each_run)
+TEST(completed_steps_are_rechecked_in_each_run)
 {
-    configure(ONLY_MARKS);
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(0);
-    cli_run(cli_here("init mail --yes"));
-    cli_says("There is nothing left to do");
+    write_config(ONLY_MARKER_STEPS);
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(0);
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect("There is nothing left to do");
     unlink(cli_path("share/two"));
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(0);
-    cli_says("done before  1/4 the mark one: ");
-    cli_says("done         2/4 the mark two, server01: made\n");
-    cli_run(cli_here("init mail --undo --yes"));
-    cli_ends(0);
-    ck_assert(!cli_has("share/one") && !cli_has("share/two"));
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(0);
+    cli_expect("done before  1/4 the mark one: ");
+    cli_expect("done         2/4 the mark two, server01: made\n");
+    cli_run(cli_add_config("init mail --undo --yes"));
+    cli_expect_exit(0);
+    ck_assert(!cli_has_file("share/one") && !cli_has_file("share/two"));
 }
 
-TEST(what_was_to_hold_for_a_while_is_taken_back_when_the_run_ends)
+TEST(temporary_step_is_undone_when_the_run_stops_early)
 {
-    configure(ONLY_MARKS "<set name=\"passing\" value=\"true\"/>");
-    cli_put("share/fail-bare", "");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("undone       2/4 the mark two, server01\n");
-    story_is("do one\ndo two\ndo bare\nundo two with memo\n");
+    write_config(ONLY_MARKER_STEPS "<set name=\"passing\" value=\"true\"/>");
+    cli_write_file("share/fail-bare", "");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("undone       2/4 the mark two, server01\n");
+    assert_step_log("do one\ndo two\ndo bare\nundo two with memo\n");
     unlink(cli_path("share/fail-bare"));
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(0);
-    ck_assert(cli_has("share/two"));
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(0);
+    ck_assert(cli_has_file("share/two"));
 }
 
-TEST(what_an_undo_needs_is_written_down_before_it_is_changed)
+TEST(undo_data_is_recorded_before_the_step_runs)
 {
     struct cli cli;
 
-    configure(ONLY_MARKS "<set name=\"passing\" value=\"true\"/>");
-    cli_put("share/hang-two", "");
-    cli = cli_begin(cli_here("init mail --yes"));
-    cli_wait_for("share/hangs");
+    write_config(ONLY_MARKER_STEPS "<set name=\"passing\" value=\"true\"/>");
+    cli_write_file("share/hang-two", "");
+    cli = cli_begin(cli_add_config("init mail --yes"));
+    cli_wait_for_file("share/hangs");
     kill(cli.pid, SIGKILL);
     cli_end(&cli);
     unlink(cli_path("share/hang-two"));
-    cli_run(cli_here("init mail --undo --yes"));
-    cli_ends(0);
-    story_is("do one\ndo two\nundo two with memo\nundo one with memo\n");
+    cli_run(cli_add_config("init mail --undo --yes"));
+    cli_expect_exit(0);
+    assert_step_log("do one\ndo two\nundo two with memo\nundo one with memo\n");
 }
 
-/* ---- Its record -------------------------------------------------------------------------- */
+/* ---- The progress record ---- */
 
-TEST(what_can_not_be_written_down_is_not_done)
+TEST(step_is_not_run_if_it_cannot_be_recorded)
 {
-    configure(ONLY_MARKS);
+    write_config(ONLY_MARKER_STEPS);
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
     ck_assert_int_eq(mkdir(cli_path("state/setup"), 0700), 0);
     ck_assert_int_eq(mkdir(cli_path("state/setup/mail-init.json.new"), 0700), 0);
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("mail-init.json: can't record what has been done: Is a directory");
-    story_is("");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("mail-init.json: can't record what has been done: Is a directory");
+    assert_step_log("");
 }
 
-TEST(a_record_that_is_no_record_is_left_alone)
+TEST(invalid_record_is_refused_and_not_overwritten)
 {
     static const char *const wrong[] = {
         "{", "[]", "{\"group\":\"mail\",\"setup\":\"migrate\",\"steps\":[]}", ""};
     size_t i;
 
-    configure(ONLY_MARKS);
+    write_config(ONLY_MARKER_STEPS);
     ck_assert_int_eq(mkdir(cli_path("state"), 0700), 0);
     ck_assert_int_eq(mkdir(cli_path("state/setup"), 0700), 0);
     for (i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
-        cli_put("state/setup/mail-init.json", wrong[i]);
-        cli_run(cli_here("init mail --yes"));
-        cli_ends(1);
-        cli_says("mail-init.json");
-        cli_says("aside to begin anew");
-        ck_assert_str_eq(cli_get("state/setup/mail-init.json"), wrong[i]);
+        cli_write_file("state/setup/mail-init.json", wrong[i]);
+        cli_run(cli_add_config("init mail --yes"));
+        cli_expect_exit(1);
+        cli_expect("mail-init.json");
+        cli_expect("rename it to start from scratch");
+        ck_assert_str_eq(cli_read_file("state/setup/mail-init.json"), wrong[i]);
     }
-    story_is("");
+    assert_step_log("");
 }
 
-TEST(two_at_once_are_refused)
+TEST(concurrent_run_is_refused)
 {
-    struct cli cli = cli_begin(cli_here("init mail --yes"));
+    struct cli cli = cli_begin(cli_add_config("init mail --yes"));
 
-    cli_wait_for("share/pid");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("another baton init or migrate runs on this machine");
-    cli_run(cli_here("init mail --dry-run")); /* looking is fine */
-    cli_ends(0);
-    cli_says("done before  2/7");
+    cli_wait_for_file("share/pid");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("another baton init or migrate runs on this machine");
+    cli_run(cli_add_config("init mail --dry-run")); /* a dry run needs no lock */
+    cli_expect_exit(0);
+    cli_expect("done before  2/7");
     kill(cli.pid, SIGTERM);
     cli_end(&cli);
-    cli_ends(1);
+    cli_expect_exit(1);
 }
 
-TEST(a_memo_that_is_no_text_is_said)
+TEST(non_utf8_undo_data_is_reported)
 {
-    configure("<set name=\"bytes\" value=\"yes\"/>");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("step bytes: the data for its undo is not UTF-8");
-    cli_run(cli_here("init mail --undo --yes")); /* it has no memo then */
-    cli_ends(0);
-    story_is("do bytes\nundo bytes without\n");
+    write_config("<set name=\"bytes\" value=\"yes\"/>");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("setup step bytes: the data saved for undoing it is not UTF-8");
+    cli_run(cli_add_config("init mail --undo --yes")); /* the undo then gets no memo */
+    cli_expect_exit(0);
+    assert_step_log("do bytes\nundo bytes without\n");
 }
 
 /* ---- JSON -------------------------------------------------------------------------------- */
@@ -401,9 +407,9 @@ TEST(json_is_one_object_a_line)
     char *line, *save = NULL;
     int n = 0;
 
-    cli_put("share/go", "");
-    cli_run(cli_here("init mail --yes --json"));
-    cli_ends(1);
+    cli_write_file("share/go", "");
+    cli_run(cli_add_config("init mail --yes --json"));
+    cli_expect_exit(1);
     for (line = strtok_r(cli_out, "\n", &save); line != NULL;
          line = strtok_r(NULL, "\n", &save), n++) {
         json_t *object = json_loads(line, 0, NULL);
@@ -426,8 +432,8 @@ TEST(json_has_the_plan_as_lines)
     char *end;
     json_t *object;
 
-    cli_run(cli_here("init mail --dry-run --json"));
-    cli_ends(0);
+    cli_run(cli_add_config("init mail --dry-run --json"));
+    cli_expect_exit(0);
     end = strchr(cli_out, '\n');
     ck_assert_ptr_nonnull(end);
     *end = '\0';
@@ -440,60 +446,60 @@ TEST(json_has_the_plan_as_lines)
 
 /* ---- On a terminal ----------------------------------------------------------------------- */
 
-static void answer(struct cli *cli, const char *question, const char *keys)
+static void answer_prompt(struct cli *cli, const char *question, const char *keys)
 {
-    cli_until(cli, question);
+    cli_read_until(cli, question);
     cli_type(cli, keys);
 }
 
-TEST(a_person_is_asked_and_not_believed)
+TEST(manual_step_is_verified_after_confirmation)
 {
-    struct cli cli = cli_begin_on(40, 120, cli_here("init mail"));
+    struct cli cli = cli_begin_on_tty(40, 120, cli_add_config("init mail"));
 
-    answer(&cli, "Begin? [y/N] ", "y\n");
-    cli_until(&cli, " %, ");
-    cli_put("share/go", "");
-    answer(&cli, "Done? [y/N/skip] ", "y\n");
-    cli_until(&cli, "Not done yet: seen");
-    cli_put("share/seen", "");
-    answer(&cli, "Done? [y/N/skip] ", "y\n");
-    answer(&cli, "Done? [y/N/skip] ", "skip\n");
+    answer_prompt(&cli, "Begin? [y/N] ", "y\n");
+    cli_read_until(&cli, " %, ");
+    cli_write_file("share/go", "");
+    answer_prompt(&cli, "Done? [y/N/skip] ", "y\n");
+    cli_read_until(&cli, "Not done yet: seen");
+    cli_write_file("share/seen", "");
+    answer_prompt(&cli, "Done? [y/N/skip] ", "y\n");
+    answer_prompt(&cli, "Done? [y/N/skip] ", "skip\n");
     cli_end(&cli);
-    cli_ends(0);
-    cli_says("\033[32m✓  1/7 the mark one\033[0m: made");
-    cli_says("░");
-    cli_says("–  5/7 told to be done\033[0m: skipped");
-    cli_says("All is done.");
-    story_is("do one\ndo two\ndo copy\ndo bare\ndo last\n");
+    cli_expect_exit(0);
+    cli_expect("\033[32m✓  1/7 the mark one\033[0m: made");
+    cli_expect("░");
+    cli_expect("–  5/7 told to be done\033[0m: skipped");
+    cli_expect("All is done.");
+    assert_step_log("do one\ndo two\ndo copy\ndo bare\ndo last\n");
 }
 
-TEST(a_person_may_say_no)
+TEST(user_can_decline_at_each_prompt)
 {
-    struct cli cli = cli_begin_on(40, 120, cli_here("init mail"));
+    struct cli cli = cli_begin_on_tty(40, 120, cli_add_config("init mail"));
 
-    answer(&cli, "Begin? [y/N] ", "\n");
+    answer_prompt(&cli, "Begin? [y/N] ", "\n");
     cli_end(&cli);
-    cli_ends(1);
-    cli_says("nothing was begun");
-    story_is("");
-    cli_put("share/go", "");
-    cli = cli_begin_on(40, 120, cli_here("init mail"));
-    answer(&cli, "Begin? [y/N] ", "yes\n");
-    answer(&cli, "Done? [y/N/skip] ", "\n");
+    cli_expect_exit(1);
+    cli_expect("cancelled; nothing was changed");
+    assert_step_log("");
+    cli_write_file("share/go", "");
+    cli = cli_begin_on_tty(40, 120, cli_add_config("init mail"));
+    answer_prompt(&cli, "Begin? [y/N] ", "yes\n");
+    answer_prompt(&cli, "Done? [y/N/skip] ", "\n");
     cli_end(&cli);
-    cli_ends(1);
-    cli_says("stopped at step 4 of 7");
-    cli = cli_begin_on(40, 120, cli_here("init mail"));
-    answer(&cli, "Begin? [y/N] ", "y\n");
-    answer(&cli, "Done? [y/N/skip] ", "\003");
+    cli_expect_exit(1);
+    cli_expect("stopped at step 4 of 7");
+    cli = cli_begin_on_tty(40, 120, cli_add_config("init mail"));
+    answer_prompt(&cli, "Begin? [y/N] ", "y\n");
+    answer_prompt(&cli, "Done? [y/N/skip] ", "\003");
     cli_end(&cli);
-    cli_ends(1);
-    cli_says("stopped at step 4 of 7");
+    cli_expect_exit(1);
+    cli_expect("stopped at step 4 of 7");
 }
 
-/* ---- Beside a daemon --------------------------------------------------------------------- */
+/* ---- With a running daemon ---- */
 
-static void command(const char *words)
+static void run_baton_command(const char *words)
 {
     char line[256];
 
@@ -506,73 +512,74 @@ TEST(a_daemon_that_controls_the_group_is_paused_first)
 {
     pid_t daemon;
 
-    configure(ONLY_MARKS);
+    write_config(ONLY_MARKER_STEPS);
     daemon = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("sock")});
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("batond controls mail, and would move it meanwhile. Pause it first: baton pause mail");
-    story_is("");
-    cli_run(cli_here("init mail --dry-run"));
-    cli_ends(0);
-    command("pause mail");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(0);
-    command("resume mail");
-    cli_run(cli_here("init mail --undo --yes"));
-    cli_ends(1);
-    cli_says("batond controls mail");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("batond controls mail, and could move it during the setup. Pause it first: baton "
+               "pause mail");
+    assert_step_log("");
+    cli_run(cli_add_config("init mail --dry-run"));
+    cli_expect_exit(0);
+    run_baton_command("pause mail");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(0);
+    run_baton_command("resume mail");
+    cli_run(cli_add_config("init mail --undo --yes"));
+    cli_expect_exit(1);
+    cli_expect("batond controls mail");
     sim_daemon_end(daemon);
 }
 
-/* $BATON_SOCKET is for another one, as of a shadow. */
-TEST(the_daemon_of_the_configuration_is_asked_whatever_socket_is_named)
+/* --socket or $BATON_SOCKET may name another daemon, such as a shadow. */
+TEST(configured_daemon_is_queried_regardless_of_the_socket_option)
 {
     pid_t daemon;
 
-    configure(ONLY_MARKS);
+    write_config(ONLY_MARKER_STEPS);
     daemon = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("sock")});
-    cli_run(cli_here("init mail --yes --socket /nowhere"));
-    cli_ends(1);
-    cli_says("batond controls mail, and would move it meanwhile");
-    story_is("");
+    cli_run(cli_add_config("init mail --yes --socket /nowhere"));
+    cli_expect_exit(1);
+    cli_expect("batond controls mail, and could move it during the setup");
+    assert_step_log("");
     sim_daemon_end(daemon);
 }
 
-TEST(a_daemon_that_is_resumed_meanwhile_ends_it)
+TEST(resuming_the_daemon_stops_the_run)
 {
     struct cli cli;
     pid_t daemon;
 
-    configure("<set name=\"without\" value=\"seen told\"/>");
+    write_config("<set name=\"without\" value=\"seen told\"/>");
     daemon = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("sock")});
-    command("pause mail");
-    cli = cli_begin(cli_here("init mail --yes"));
-    cli_wait_for("share/pid");
-    command("resume mail");
-    cli_put("share/go", "");
+    run_baton_command("pause mail");
+    cli = cli_begin(cli_add_config("init mail --yes"));
+    cli_wait_for_file("share/pid");
+    run_baton_command("resume mail");
+    cli_write_file("share/go", "");
     cli_end(&cli);
-    cli_ends(1);
-    cli_says("done         3/5 a long copy");
-    cli_says("failed       4/5 the mark bare: batond controls mail");
-    story_is("do one\ndo two\ndo copy\n");
+    cli_expect_exit(1);
+    cli_expect("done         3/5 a long copy");
+    cli_expect("failed       4/5 the mark bare: batond controls mail");
+    assert_step_log("do one\ndo two\ndo copy\n");
     sim_daemon_end(daemon);
 }
 
-TEST(something_that_does_not_answer_is_not_nobody)
+TEST(unresponsive_daemon_prevents_the_run)
 {
     pid_t daemon;
 
-    configure(ONLY_MARKS);
+    write_config(ONLY_MARKER_STEPS);
     daemon = sim_daemon_begin(&(struct sim_daemon_setup){.socket = cli_path("sock")});
     kill(daemon, SIGSTOP);
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("does not say whether it controls mail");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("did not answer, so it is unknown whether it controls mail");
     sim_daemon_end(daemon);
 }
 
-/* Somebody who says this, whatever is asked. */
-static pid_t say(const char *answer)
+/* Forks a stub daemon that responds to every request with `answer`. */
+static pid_t start_stub_daemon(const char *answer)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -595,18 +602,18 @@ static pid_t say(const char *answer)
     return pid;
 }
 
-TEST(a_group_that_another_controller_has_is_left)
+TEST(group_of_another_controller_is_refused)
 {
     pid_t daemon;
 
-    configure(ONLY_MARKS);
-    daemon =
-        say("{\"ok\":false,\"error\":{\"code\":\"elsewhere\",\"text\":\"mail is watched by the "
-            "controller control02: ask there\"}}");
-    cli_run(cli_here("init mail --yes"));
-    cli_ends(1);
-    cli_says("mail is watched by the controller control02: ask there");
-    story_is("");
+    write_config(ONLY_MARKER_STEPS);
+    daemon = start_stub_daemon(
+        "{\"ok\":false,\"error\":{\"code\":\"elsewhere\",\"text\":\"mail is watched by the "
+        "controller control02: send the request there\"}}");
+    cli_run(cli_add_config("init mail --yes"));
+    cli_expect_exit(1);
+    cli_expect("mail is watched by the controller control02: send the request there");
+    assert_step_log("");
     kill(daemon, SIGKILL);
     waitpid(daemon, NULL, 0);
 }

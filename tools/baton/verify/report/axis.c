@@ -1,36 +1,36 @@
-/* The time axis of the drawing. A story is long stretches of nothing with seconds of much in
- * between, so it is drawn in one scale where something happens, and stretches in which
- * nothing does are left out, each in the same width with its length written on it. */
+/* Lays out the time axis of the drawing. A scenario consists of short bursts of events between long
+ * idle periods. The bursts are drawn to one scale; each idle period is collapsed to a fixed width
+ * and labelled with its duration. */
 #include "report.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define WIDTH       1060.0 /* that fits a page */
-#define WIDTH_MAX   2400.0 /* with scrolling, if a second would be too short otherwise */
-#define SCALE_LEAST 0.009  /* px a ms: less needs a wider page */
-#define SCALE_GOOD  0.012  /* px a ms on a wider page */
-#define SCALE_FINE  0.025  /* leave out no more than this takes */
+#define WIDTH       1060.0 /* axis width in px that fits on a page */
+#define WIDTH_MAX   2400.0 /* maximum axis width in px, for a drawing that scrolls */
+#define SCALE_LEAST 0.009  /* minimum px per ms; below it, the drawing is widened */
+#define SCALE_GOOD  0.012  /* largest scale of a widened drawing, in px per ms */
+#define SCALE_FINE  0.025  /* px per ms; from this scale on, idle time need not shrink */
 #define SCALE_MAX   0.08
-#define TICK_PX     58.0 /* room for a label */
+#define TICK_PX     58.0 /* minimum distance of ticks, for their labels */
 
-static int by_value(const void *left, const void *right)
+static int compare_times(const void *left, const void *right)
 {
     int64_t a = *(const int64_t *)left, b = *(const int64_t *)right;
 
     return (a > b) - (a < b);
 }
 
-static void add_piece(struct axis *axis, int64_t from_ms, int64_t to_ms, bool skipped)
+static void add_time_axis_segment(struct axis *axis, int64_t from_ms, int64_t to_ms, bool skipped)
 {
     if (to_ms > from_ms && axis->n < AXIS_PIECES_MAX) {
         axis->piece[axis->n++] = (struct axis_piece){from_ms, to_ms, 0, 0, skipped};
     }
 }
 
-/* Leave out what is longer than `quiet_ms`, but for some room beside what happens. Returns the
- * scale with which that fits into `width`; 0: it does not. */
-static double cut(
+/* Collapses idle periods longer than `quiet_ms`, except for a margin around the events. Returns the
+ * scale at which the axis fits into `width`, or 0 if it can't fit. */
+static double collapse_idle_periods(
     struct axis *axis, const int64_t *times, int n, int64_t end_ms, int64_t quiet_ms, double width)
 {
     int64_t room_ms = quiet_ms / 10, from_ms = 0, last_ms = 0, shown_ms = 0;
@@ -47,14 +47,14 @@ static double cut(
             if (skips == AXIS_PIECES_MAX / 2) {
                 return 0;
             }
-            add_piece(axis, from_ms, last_ms + room_ms, false);
-            add_piece(axis, last_ms + room_ms, at_ms - room_ms, true);
+            add_time_axis_segment(axis, from_ms, last_ms + room_ms, false);
+            add_time_axis_segment(axis, last_ms + room_ms, at_ms - room_ms, true);
             from_ms = at_ms - room_ms;
             skips++;
         }
         last_ms = at_ms;
     }
-    add_piece(axis, from_ms, end_ms, false);
+    add_time_axis_segment(axis, from_ms, end_ms, false);
     for (i = 0; i < axis->n; i++) {
         shown_ms += axis->piece[i].skipped ? 0 : axis->piece[i].to_ms - axis->piece[i].from_ms;
     }
@@ -62,9 +62,9 @@ static double cut(
     return width <= 0 || shown_ms == 0 ? 0 : width / (double)shown_ms;
 }
 
-/* Of all lengths that could be called quiet, the longest with a `good` scale, else the one that
- * shows most. */
-static int64_t choose_quiet(
+/* Returns the threshold above which idle periods are collapsed: the longest that gives a `good`
+ * scale, else the one that gives the largest scale. */
+static int64_t choose_idle_threshold(
     struct axis *axis, const int64_t *times, int n, int64_t end_ms, double width, double good,
     double *scale)
 {
@@ -75,9 +75,9 @@ static int64_t choose_quiet(
 
     *scale = 0;
     for (i = 0; i < sizeof quiets_s / sizeof quiets_s[0] && *scale < good; i++) {
-        double this_one = cut(axis, times, n, end_ms, quiets_s[i] * 1000, width);
+        double this_one = collapse_idle_periods(axis, times, n, end_ms, quiets_s[i] * 1000, width);
 
-        /* Rather leave out a little more than need a wider page. */
+        /* Prefer compressing more idle time to making the drawing wider than the page. */
         if (this_one > *scale * 1.3 || (*scale < SCALE_LEAST && this_one >= SCALE_LEAST)) {
             *scale = this_one;
             best_ms = quiets_s[i] * 1000;
@@ -86,7 +86,7 @@ static int64_t choose_quiet(
     return best_ms;
 }
 
-static int64_t choose_tick(double scale)
+static int64_t choose_tick_interval(double scale)
 {
     static const int64_t ticks_ms[] = {500,     1000,    2000,    5000,     10000,    15000,
                                        30000,   60000,   120000,  300000,   600000,   900000,
@@ -101,7 +101,7 @@ static int64_t choose_tick(double scale)
     return (int64_t)(TICK_PX / scale / 86400000 + 1) * 86400000;
 }
 
-void axis_lay(struct axis *axis, int64_t *times, int n, int64_t end_ms)
+void axis_lay_out(struct axis *axis, int64_t *times, int n, int64_t end_ms)
 {
     double scale, x = 0;
     int64_t quiet_ms;
@@ -109,16 +109,16 @@ void axis_lay(struct axis *axis, int64_t *times, int n, int64_t end_ms)
 
     memset(axis, 0, sizeof *axis);
     end_ms = end_ms > 0 ? end_ms : 1;
-    qsort(times, (size_t)n, sizeof *times, by_value);
-    quiet_ms = choose_quiet(axis, times, n, end_ms, WIDTH, SCALE_FINE, &scale);
+    qsort(times, (size_t)n, sizeof *times, compare_times);
+    quiet_ms = choose_idle_threshold(axis, times, n, end_ms, WIDTH, SCALE_FINE, &scale);
     if (scale < SCALE_LEAST) {
-        quiet_ms = choose_quiet(axis, times, n, end_ms, WIDTH_MAX, SCALE_MAX, &scale);
+        quiet_ms = choose_idle_threshold(axis, times, n, end_ms, WIDTH_MAX, SCALE_MAX, &scale);
         scale = scale > SCALE_GOOD ? SCALE_GOOD : scale;
     }
-    cut(axis, times, n, end_ms, quiet_ms, WIDTH_MAX);
+    collapse_idle_periods(axis, times, n, end_ms, quiet_ms, WIDTH_MAX);
     scale = scale > SCALE_MAX ? SCALE_MAX : scale;
     axis->px_per_ms = scale;
-    axis->tick_ms = choose_tick(scale);
+    axis->tick_ms = choose_tick_interval(scale);
     for (i = 0; i < axis->n; i++) {
         struct axis_piece *piece = &axis->piece[i];
 
@@ -129,7 +129,7 @@ void axis_lay(struct axis *axis, int64_t *times, int n, int64_t end_ms)
     axis->width = x;
 }
 
-double axis_x(const struct axis *axis, int64_t ms)
+double axis_time_to_x(const struct axis *axis, int64_t ms)
 {
     const struct axis_piece *piece = axis->piece;
     int i = 0;
@@ -147,7 +147,7 @@ double axis_x(const struct axis *axis, int64_t ms)
                             (double)(piece[i].to_ms - piece[i].from_ms);
 }
 
-const char *axis_label(const struct axis *axis, int64_t ms, char *text, size_t size)
+const char *axis_format_label(const struct axis *axis, int64_t ms, char *text, size_t size)
 {
     long long s = ms / 1000, end_s = axis->n > 0 ? axis->piece[axis->n - 1].to_ms / 1000 : 0;
 

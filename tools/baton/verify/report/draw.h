@@ -1,24 +1,24 @@
-/* The drawing of a story: what its files share. draw.c lays it out and draws what goes through
- * all lanes; lane.c draws one node, marker.c the flags above.
+/* Internal interface of the SVG drawing of a scenario. draw.c does the layout and draws the shapes
+ * that cross all lanes; lane.c draws one node's lane, marker.c the event flags above the lanes.
  *
- * Numbers are written without the C library's %f: its decimal point is the locale's. */
+ * Numbers are not formatted with %f, because its decimal point depends on the locale. */
 #ifndef BATON_VERIFY_REPORT_DRAW_H
 #define BATON_VERIFY_REPORT_DRAW_H
 
 #include "report.h"
 
-#define DRAW_PROBES_MAX 6 /* rows of probes in a lane; the last has all others */
-#define DRAW_STEPS_MAX  9 /* rows of steps; the last is for those without room for a name */
-#define DRAW_FLAGS_MAX  6 /* likewise of flags */
+#define DRAW_PROBES_MAX 6 /* rows for probe failures in a node's timeline; the last is shared */
+#define DRAW_STEPS_MAX  9 /* rows for move steps in a node's timeline; the last has no labels */
+#define DRAW_FLAGS_MAX  6 /* rows for event labels above the timelines; the last has no text */
 
-#define DRAW_FLAG       17 /* height of a row of flags */
+#define DRAW_FLAG       17 /* height of a row of event labels, in px */
 
-#define LANE_ROD        17 /* from the top of a lane to the baton */
+#define LANE_OWNER      17 /* y offset in px of the bar that marks the active node */
 #define LANE_STATE      23
-#define LANE_STATES     24 /* height of the bar of states */
+#define LANE_STATES     24 /* height in px of the bar that shows a node's states */
 #define LANE_TRUTH      50
 #define LANE_TRUTHS     11
-#define LANE_ROWS       67 /* probes, then steps */
+#define LANE_ROWS       67 /* y offset in px of the first row of probe failures */
 #define LANE_PROBE      12
 #define LANE_STEP       16
 #define LANE_FOOT       8
@@ -26,20 +26,20 @@
 struct draw_step {
     int node, row;
     int64_t from_ms, to_ms;
-    bool open; /* did not end */
-    bool bare; /* no room for its name */
-    bool well;
+    bool open;       /* the step was still unfinished when its bar ends */
+    bool unlabelled; /* no room for the label */
+    bool ok;
     const char *name, *text;
 };
 
-struct draw_bad { /* a probe was not well */
+struct draw_probe_failure { /* interval in which a probe was failed or unknown */
     int node, row;
     int64_t from_ms, to_ms;
     enum group_outcome outcome;
-    const char *name, *text;
+    const char *name;
 };
 
-struct draw_hold { /* a node had the baton */
+struct draw_ownership { /* interval in which a node owned the group */
     int node;
     int64_t from_ms, to_ms, epoch;
 };
@@ -47,57 +47,60 @@ struct draw_hold { /* a node had the baton */
 struct draw_flag {
     const struct run_entry *entry;
     int row;
-    bool bare, before; /* no room for its words; they stand before the pole */
-    char words[208];
+    bool unlabelled, before; /* no room for the label; label is left of the line */
+    char label[208];
 };
 
 struct draw_lane {
     int y, height;
-    int n_probes, n_steps; /* rows */
+    int n_probes, n_steps; /* rows in this node's timeline for probe failures, and for steps */
     const char *probe[DRAW_PROBES_MAX];
 };
 
 struct drawing {
     xmlTextWriter *out;
-    const struct story *story;
+    const struct run_summary *summary;
     struct axis axis;
     struct draw_lane lane[GROUP_NODES_MAX];
-    int names_width, top, bottom; /* lanes from … to …: the client's is the last */
-    int n_steps, n_bads, n_holds, n_flags;
+    int names_width, top, bottom; /* in px: width of the node names; y range of the timelines */
+    int n_steps, n_failures, n_ownerships, n_flags;
     struct draw_step *step;
-    struct draw_bad *bad;
-    struct draw_hold *blocked; /* in order of time */
+    struct draw_probe_failure *failure;
+    struct draw_ownership *ownership; /* sorted by time */
     struct draw_flag *flag;
     int flag_rows;
 };
 
-/* Does that line have a flag? */
-bool marker_is_needed(const struct run_entry *entry);
-/* Gather the flags, and how many rows they take; needs the axis. */
-void marker_gather(struct drawing *d);
+/* Returns true if the event is drawn as a labelled vertical line across all nodes' timelines. */
+bool marker_is_needed_for_event(const struct run_entry *entry);
+/* Collects the event markers and assigns their labels to rows. Needs the time axis laid out. */
+void marker_collect_events(struct drawing *d);
 void marker_draw(const struct drawing *d, const struct draw_flag *flag);
 
-/* Gather what the lanes show. */
-void lane_gather(struct drawing *d);
-/* Which row each of it takes in one lane, and how high that is; needs the axis. */
-void lane_place(struct drawing *d, int node);
-void lane_draw(const struct drawing *d, int node);
-/* What stands beside it. */
-void lane_draw_name(const struct drawing *d, int node);
+/* Collects each node's steps, probe failures and active periods for the drawing. */
+void lane_collect_intervals(struct drawing *d);
+/* Distributes a node's probe and step bars over rows, and sets its height. Needs the time axis. */
+void lane_assign_rows(struct drawing *d, int node);
+/* Finds the next interval in which the node served, from span `*next` on, and advances `*next`. */
+bool lane_find_serving_period(
+    const struct drawing *d, int node, int *next, struct time_interval *period);
+void lane_draw_node_timeline(const struct drawing *d, int node);
+/* Draws the node name and the row labels to the left of a node's timeline. */
+void lane_draw_node_name(const struct drawing *d, int node);
 
-/* x="12.34" */
-void draw_px(xmlTextWriter *out, const char *name, double value);
-/* A rectangle from … to …, at least `least` px wide; its element stays open, for a title. */
+/* Writes a coordinate attribute with two decimals, e.g. x="12.34". */
+void draw_write_decimal_attribute(xmlTextWriter *out, const char *name, double value);
+/* Draws a <rect> for a time interval, at least `least` px wide. Its tooltip is "what: more", then
+ * "1:04.250 to 15:01.100 (13 min 57 s)". */
 void draw_bar(
-    const struct drawing *d, const char *name, int64_t from_ms, int64_t to_ms, int y, int height,
-    double least);
+    const struct drawing *d, int64_t from_ms, int64_t to_ms, int y, int height, double least,
+    const char *what, const char *more);
+/* Draws a line of CSS class `name` (may be NULL) from `y` down to the bottom of the lanes. */
+void draw_vertical_line(const struct drawing *d, const char *name, double x, int y);
 void draw_text(const struct drawing *d, const char *name, double x, int y, const char *text);
-/* <title>, what a pointer shows: "what, 1:04.250 to 15:01.100 (13 min 57 s)". */
-void draw_title(
-    const struct drawing *d, const char *what, const char *more, int64_t from_ms, int64_t to_ms);
-/* How wide that text is, about: nobody measures fonts here. */
-double draw_text_px(const char *text, double font_px);
-/* As much of it as `max` characters; "…" at its end where it was cut. */
-const char *draw_clip(const char *text, int max, char *clipped, size_t size);
+/* Estimates the width of `text` in px from its length, without font metrics. */
+double draw_estimate_text_width(const char *text, double font_px);
+/* Returns `text` truncated to `max` characters, with "…" at the end if it was cut. */
+const char *draw_truncate_text(const char *text, int max, char *clipped, size_t size);
 
 #endif

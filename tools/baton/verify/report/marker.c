@@ -1,76 +1,72 @@
-/* Flags above the lanes: faults, commands, the daemon, and notices after which nothing goes on as
- * it should. Each has a pole through all lanes. */
+/* Draws the flags above the lanes, which mark faults, operator commands, alerts, daemon starts and
+ * kills, and notices of problems. Each flag has a vertical line across all lanes. */
 #include "draw.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#define FLAG_FONT 12.4 /* bold is wider */
+#define FLAG_FONT 12.4 /* font size in px, enlarged because bold text is wider */
 
-/* Notices after which nothing goes on as it should. */
-static const char *flag_word(const struct run_entry *entry)
+/* Returns true if the notice is a problem to mark in the drawing. */
+static bool is_problem_notice(const struct run_entry *entry)
 {
-    static const char *const words[] = {"cancelled", "failed", "blocked", "unexpected-instance"};
-    size_t i;
+    static const char *const names[] = {
+        "cancelled", "failed", "blocked", "unexpected-instance", NULL};
 
-    for (i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (strcmp(entry->name, words[i]) == 0 && entry->level >= WORLD_WARNING) {
-            return words[i];
-        }
-    }
-    return NULL;
+    return is_in_name_list(entry->name, names) && entry->level >= WORLD_WARNING;
 }
 
-bool marker_is_needed(const struct run_entry *entry)
+bool marker_is_needed_for_event(const struct run_entry *entry)
 {
     return entry->kind == RUN_FAULT || entry->kind == RUN_OPERATOR || entry->kind == RUN_ALERT ||
            (entry->kind == RUN_DAEMON && entry->at_ms > 0) ||
-           (entry->kind == RUN_NOTICE && flag_word(entry) != NULL);
+           (entry->kind == RUN_NOTICE && is_problem_notice(entry));
 }
 
-static void place_flag(struct drawing *d, struct draw_flag *flag, double *ends)
+static void assign_event_label_row(struct drawing *d, struct draw_flag *flag, double *ends)
 {
-    double x = axis_x(&d->axis, flag->entry->at_ms);
-    double width = draw_text_px(flag->words, FLAG_FONT) + 14;
+    double x = axis_time_to_x(&d->axis, flag->entry->at_ms);
+    double width = draw_estimate_text_width(flag->label, FLAG_FONT) + 14;
 
     flag->before = x + width > d->axis.width && x > width;
     x = flag->before ? x - width : x;
     while (flag->row < DRAW_FLAGS_MAX - 1 && ends[flag->row] > x) {
         flag->row++;
     }
-    flag->bare = flag->row == DRAW_FLAGS_MAX - 1;
-    if (!flag->bare) {
+    flag->unlabelled = flag->row == DRAW_FLAGS_MAX - 1;
+    if (!flag->unlabelled) {
         ends[flag->row] = x + width + (flag->before ? 4 : 0);
     }
     d->flag_rows = flag->row + 1 > d->flag_rows ? flag->row + 1 : d->flag_rows;
 }
 
-static void set_words(struct draw_flag *flag)
+static void format_event_label(struct draw_flag *flag)
 {
-    const char *word = flag->entry->kind == RUN_NOTICE ? flag_word(flag->entry) : NULL;
+    const char *word = flag->entry->kind == RUN_NOTICE ? flag->entry->name : NULL;
     char clipped[192];
 
     if (word != NULL && strstr(flag->entry->text, word) != NULL) {
-        word = NULL; /* it says so itself */
+        word = NULL; /* omit a prefix that the event's text already contains */
     }
     snprintf(
-        flag->words, sizeof flag->words, "%s%s%s", word != NULL ? word : "",
-        word != NULL ? ": " : "", draw_clip(flag->entry->text, 46, clipped, sizeof clipped));
+        flag->label, sizeof flag->label, "%s%s%s", word != NULL ? word : "",
+        word != NULL ? ": " : "",
+        draw_truncate_text(flag->entry->text, 46, clipped, sizeof clipped));
 }
 
-void marker_gather(struct drawing *d)
+void marker_collect_events(struct drawing *d)
 {
     double ends[DRAW_FLAGS_MAX] = {0};
     int i;
 
-    d->flag = calloc((size_t)d->story->n_entries + 1, sizeof *d->flag);
-    for (i = 0; i < d->story->n_entries; i++) {
+    d->flag = calloc((size_t)d->summary->n_entries + 1, sizeof *d->flag);
+    for (i = 0; i < d->summary->n_entries; i++) {
         struct draw_flag *flag = &d->flag[d->n_flags];
 
-        if (marker_is_needed(&d->story->entry[i])) {
-            flag->entry = &d->story->entry[i];
-            set_words(flag);
-            place_flag(d, flag, ends);
+        if (marker_is_needed_for_event(&d->summary->entry[i])) {
+            flag->entry = &d->summary->entry[i];
+            format_event_label(flag);
+            assign_event_label_row(d, flag, ends);
             d->n_flags++;
         }
     }
@@ -83,30 +79,27 @@ void marker_draw(const struct drawing *d, const struct draw_flag *flag)
         [RUN_NOTICE] = "notice", [RUN_ALERT] = "operator",
     };
     bool lifts = flag->entry->kind == RUN_FAULT && !flag->entry->begins;
-    double x = axis_x(&d->axis, flag->entry->at_ms);
+    double x = axis_time_to_x(&d->axis, flag->entry->at_ms);
     int y = flag->row * DRAW_FLAG;
     char time[48];
 
-    xml_writer_open(d->out, "g");
-    xml_writer_set(d->out, "class", "flag %s%s", kinds[flag->entry->kind], lifts ? " lifted" : "");
-    xml_writer_set(d->out, "data-at", "%lld", (long long)flag->entry->at_ms);
-    xml_writer_open(d->out, "rect");
-    draw_px(d->out, "x", x - 0.5);
-    xml_writer_set(d->out, "y", "%d", y + 3);
-    xml_writer_set(d->out, "width", "1");
-    xml_writer_set(d->out, "height", "%d", d->bottom - y - 3);
-    xml_writer_close(d->out);
-    xml_writer_open(d->out, "circle");
-    draw_px(d->out, "cx", x);
-    xml_writer_set(d->out, "cy", "%d", y + 8);
-    xml_writer_set(d->out, "r", "4");
-    run_summary_time(flag->entry->at_ms, d->story->end_ms, time, sizeof time);
-    xml_writer_leaf(d->out, "title", NULL, "%s\n%s", flag->entry->text, time + strspn(time, " "));
-    xml_writer_close(d->out);
-    if (!flag->bare) {
+    xml_writer_open_element(d->out, "g", NULL);
+    xml_writer_set_attribute(
+        d->out, "class", "flag %s%s", kinds[flag->entry->kind], lifts ? " lifted" : "");
+    xml_writer_set_attribute(d->out, "data-at", "%lld", (long long)flag->entry->at_ms);
+    draw_vertical_line(d, NULL, x, y + 3);
+    xml_writer_open_element(d->out, "circle", NULL);
+    draw_write_decimal_attribute(d->out, "cx", x);
+    xml_writer_set_attribute(d->out, "cy", "%d", y + 8);
+    xml_writer_set_attribute(d->out, "r", "4");
+    report_format_time(flag->entry->at_ms, d->summary->end_ms, time, sizeof time);
+    xml_writer_element(
+        d->out, "title", NULL, "%s\n%s", flag->entry->text, time + strspn(time, " "));
+    xml_writer_close_element(d->out);
+    if (!flag->unlabelled) {
         draw_text(
             d, flag->before ? "words end" : "words", flag->before ? x - 8 : x + 8, y + 12,
-            flag->words);
+            flag->label);
     }
-    xml_writer_close(d->out);
+    xml_writer_close_element(d->out);
 }

@@ -1,5 +1,5 @@
-/* One page for all scenarios: drawn, and in words. It asks for nothing from anywhere: no
- * script, no font, no image, and a policy in it that forbids them. */
+/* Writes one HTML page for all scenarios, with a drawing and tables for each. The page loads no
+ * script, font or image, and its Content-Security-Policy forbids them. */
 #include "report.h"
 
 #include "base/embed.h"
@@ -7,20 +7,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ROWS_MAX 20000 /* of one timeline; the page says so where there are more */
+#define ROWS_MAX 20000 /* rows per timeline; the page notes if more were omitted */
 
-/* A file of its own, for editors. */
+/* The style sheet is a separate file, so that editors treat it as CSS. */
 EMBED_TEXT(report_html_style, BATON_REPORT_CSS);
 
 struct report_html {
     xmlBuffer *index, *body, *all;
-    xmlTextWriter *rows, *out; /* into index and body */
+    xmlTextWriter *rows, *out; /* XML writers for the page's index rows and for its body */
     bool alone;
-    int stories, passed;
-    char title[256]; /* of the first */
+    int n_scenarios, passed;
+    char title[256]; /* name of the first scenario */
 };
 
-static void raw(xmlTextWriter *out, const char *text)
+static void write_raw_html(xmlTextWriter *out, const char *text)
 {
     xmlTextWriterWriteRaw(out, (const xmlChar *)text);
 }
@@ -51,327 +51,305 @@ void report_html_free(struct report_html *html)
     free(html);
 }
 
-/* ---- Above the drawing ----------------------------------------------------------------- */
+/* ---- Heading and statistics of a scenario ---------------------------------------------- */
 
-static void write_word(xmlTextWriter *out, bool good, const char *yes, const char *no)
+static void write_pass_fail_badge(xmlTextWriter *out, bool good, const char *yes, const char *no)
 {
-    xml_writer_leaf(out, "span", "word", "%s", good ? yes : no);
+    xml_writer_element(out, "span", "word", "%s", good ? yes : no);
 }
 
-static void write_figure(xmlTextWriter *out, const char *what, const char *value)
+static void write_statistic(xmlTextWriter *out, const char *what, const char *value)
 {
-    xml_writer_open(out, "div");
-    xml_writer_leaf(out, "dt", NULL, "%s", what);
-    xml_writer_leaf(out, "dd", NULL, "%s", value);
-    xml_writer_close(out);
+    xml_writer_open_element(out, "div", NULL);
+    xml_writer_element(out, "dt", NULL, "%s", what);
+    xml_writer_element(out, "dd", NULL, "%s", value);
+    xml_writer_close_element(out);
 }
 
-static const char *longest_outage(const struct story *story, char *text, size_t size)
+static const char *format_longest_outage(const struct run_summary *summary, char *text, size_t size)
 {
-    int64_t ms = story->figures.outage_longest_ms;
+    int64_t ms = summary->statistics.outage_longest_ms;
 
-    return ms > 0 ? run_summary_span(ms, text, size) : "none";
+    return ms > 0 ? report_format_duration(ms, text, size) : "none";
 }
 
-static void write_figures(xmlTextWriter *out, const struct story *story)
+static void write_statistics(xmlTextWriter *out, const struct run_summary *summary)
 {
     char text[64];
 
-    xml_writer_open(out, "dl");
-    xml_writer_set(out, "class", "figures");
-    write_figure(out, "longest outage", longest_outage(story, text, sizeof text));
-    if (story->figures.two_ms > 0) {
-        write_figure(out, "two served", run_summary_span(story->figures.two_ms, text, sizeof text));
+    xml_writer_open_element(out, "dl", "statistics");
+    write_statistic(out, "longest outage", format_longest_outage(summary, text, sizeof text));
+    if (summary->statistics.split_brain_ms > 0) {
+        write_statistic(
+            out, "split brain",
+            report_format_duration(summary->statistics.split_brain_ms, text, sizeof text));
     }
-    snprintf(text, sizeof text, "%d", story->figures.moves);
-    write_figure(out, story->figures.moves == 1 ? "move" : "moves", text);
-    snprintf(text, sizeof text, "%lld", (long long)story->figures.probes);
-    write_figure(out, "probes", text);
-    write_figure(out, "of virtual time", run_summary_span(story->end_ms, text, sizeof text));
-    xml_writer_close(out);
+    snprintf(text, sizeof text, "%d", summary->statistics.moves);
+    write_statistic(out, summary->statistics.moves == 1 ? "move" : "moves", text);
+    snprintf(text, sizeof text, "%lld", (long long)summary->statistics.probes);
+    write_statistic(out, "probes", text);
+    write_statistic(
+        out, "of virtual time", report_format_duration(summary->end_ms, text, sizeof text));
+    xml_writer_close_element(out);
 }
 
-static void write_head(xmlTextWriter *out, const struct story *story, bool alone)
+static void write_scenario_heading(
+    xmlTextWriter *out, const struct run_summary *summary, bool alone)
 {
     int i;
 
-    xml_writer_leaf(out, alone ? "h1" : "h2", NULL, "%s", story->name);
-    xml_writer_open(out, "p");
-    xml_writer_set(out, "class", "about");
-    write_word(out, story->passed, "✓ passed", "✕ failed");
-    xml_writer_text(out, " %s, group %s of ", story->file, story->group);
-    for (i = 0; i < story->n_nodes; i++) {
+    xml_writer_element(out, alone ? "h1" : "h2", NULL, "%s", summary->name);
+    xml_writer_open_element(out, "p", "about");
+    write_pass_fail_badge(out, summary->passed, "✓ passed", "✕ FAILED");
+    xml_writer_text(out, " %s, group %s of ", summary->file, summary->group);
+    for (i = 0; i < summary->n_nodes; i++) {
         xml_writer_text(
             out, "%s%s",
-            i == 0                   ? ""
-            : i + 1 < story->n_nodes ? ", "
-                                     : " and ",
-            story->node[i]);
+            i == 0                     ? ""
+            : i + 1 < summary->n_nodes ? ", "
+                                       : " and ",
+            summary->node[i]);
     }
-    xml_writer_text(out, ", seed %lld", (long long)story->seed);
-    xml_writer_close(out);
-    if (!story->passed) {
-        xml_writer_leaf(out, "p", "why", "%s", story->why);
+    xml_writer_text(out, ", seed %lld", (long long)summary->seed);
+    xml_writer_close_element(out);
+    if (!summary->passed) {
+        xml_writer_element(out, "p", "why", "%s", summary->why);
     }
-    write_figures(out, story);
+    write_statistics(out, summary);
 }
 
 /* ---- Legend ---------------------------------------------------------------------------- */
 
-static void open_sign(xmlTextWriter *out, const char *name)
-{
-    xml_writer_open(out, "li");
-    xml_writer_open(out, "svg");
-    xml_writer_set(out, "width", "22");
-    xml_writer_set(out, "height", "14");
-    xml_writer_set(out, "aria-hidden", "true");
-    xml_writer_open(out, "g");
-    xml_writer_set(out, "class", "%s", name);
-}
-
-static void close_sign(xmlTextWriter *out, const char *words)
-{
-    xml_writer_close(out);
-    xml_writer_close(out);
-    xml_writer_text(out, "%s", words);
-    xml_writer_close(out);
-}
-
-static void write_sign(
+static void write_legend_item(
     xmlTextWriter *out, const char *name, const char *letter, int height, const char *words)
 {
-    open_sign(out, name);
-    xml_writer_open(out, "rect");
-    xml_writer_set(out, "width", "22");
-    xml_writer_set(out, "height", "%d", height);
-    xml_writer_set(out, "y", "%d", (14 - height) / 2);
-    xml_writer_close(out);
+    xml_writer_open_element(out, "li", NULL);
+    xml_writer_open_element(out, "svg", NULL);
+    xml_writer_set_attribute(out, "width", "22");
+    xml_writer_set_attribute(out, "height", "14");
+    xml_writer_set_attribute(out, "aria-hidden", "true");
+    xml_writer_open_element(out, "g", name);
+    xml_writer_open_element(out, "rect", NULL);
+    xml_writer_set_attribute(out, "width", "22");
+    xml_writer_set_attribute(out, "height", "%d", height);
+    xml_writer_set_attribute(out, "y", "%d", (14 - height) / 2);
+    xml_writer_close_element(out);
     if (letter != NULL) {
-        xml_writer_open(out, "text");
-        xml_writer_set(out, "class", "middle");
-        xml_writer_set(out, "x", "11");
-        xml_writer_set(out, "y", "11");
+        xml_writer_open_element(out, "text", "middle");
+        xml_writer_set_attribute(out, "x", "11");
+        xml_writer_set_attribute(out, "y", "11");
         xml_writer_text(out, "%s", letter);
-        xml_writer_close(out);
+        xml_writer_close_element(out);
     }
-    close_sign(out, words);
+    xml_writer_close_element(out);
+    xml_writer_close_element(out);
+    xml_writer_text(out, "%s", words);
+    xml_writer_close_element(out);
 }
 
-static void write_legend(xmlTextWriter *out, const struct story *story)
+static void write_legend(xmlTextWriter *out, const struct run_summary *summary)
 {
-    static const struct {
-        const char *name, *letter, *words;
-    } states[FSM_STATES] = {
-        {"state unknown", "?", "not seen yet"},
-        {"state standby", "S", "Standby"},
-        {"state active", "A", "Active"},
-        {"state degraded", "D", "Degraded"},
-        {"state failing-over", "O", "FailingOver"},
-        {"state failing-back", "B", "FailingBack"},
-    };
     bool seen[FSM_STATES] = {false};
     int i;
 
-    for (i = 0; i < story->n_spans; i++) {
-        seen[(unsigned)story->span[i].state < FSM_STATES ? story->span[i].state : 0] = true;
+    for (i = 0; i < summary->n_spans; i++) {
+        seen[summary->span[i].state] = true;
     }
-    xml_writer_open(out, "ul");
-    xml_writer_set(out, "class", "legend");
+    xml_writer_open_element(out, "ul", "legend");
     for (i = 0; i < FSM_STATES; i++) {
         if (seen[i]) {
-            write_sign(out, states[i].name, states[i].letter, 14, states[i].words);
+            write_legend_item(
+                out, report_states[i].class, report_states[i].letter, 14, report_states[i].label);
         }
     }
-    write_sign(out, "baton", NULL, 4, "owns the group");
-    write_sign(out, "truth", NULL, 10, "serves in truth");
-    write_sign(out, "probe fail", NULL, 5, "✕ probe failed");
-    write_sign(out, "probe unsure", NULL, 5, "? probe unknown");
-    write_sign(out, "step", NULL, 8, "step");
-    write_sign(out, "down", NULL, 14, "outage");
-    if (story->n_doubles > 0) {
-        write_sign(out, "both", NULL, 14, "two serve");
+    write_legend_item(out, "owner", NULL, 4, "owns the group");
+    write_legend_item(out, "truth", NULL, 10, "actually serves");
+    write_legend_item(out, "probe fail", NULL, 5, "✕ probe failed");
+    write_legend_item(out, "probe unsure", NULL, 5, "? probe unknown");
+    write_legend_item(out, "step", NULL, 8, "step");
+    write_legend_item(out, "down", NULL, 14, "outage");
+    if (summary->n_split_brains > 0) {
+        write_legend_item(out, "both", NULL, 14, "split brain");
     }
-    write_sign(out, "skip", NULL, 14, "nothing happens: left out");
-    xml_writer_close(out);
+    write_legend_item(out, "skip", NULL, 14, "no events: collapsed");
+    xml_writer_close_element(out);
 }
 
 /* ---- Tables ---------------------------------------------------------------------------- */
 
-static void write_headings(xmlTextWriter *out, const char *const *heading)
+/* Opens a scrolling table of CSS class `name`, up to its <tbody>. */
+static void open_table(xmlTextWriter *out, const char *name, const char *const *heading)
 {
-    xml_writer_open(out, "thead");
-    xml_writer_open(out, "tr");
+    xml_writer_open_element(out, "div", "scroll");
+    xml_writer_open_element(out, "table", name);
+    xml_writer_open_element(out, "thead", NULL);
+    xml_writer_open_element(out, "tr", NULL);
     for (; *heading != NULL; heading++) {
-        bool number = **heading == '#'; /* to the right */
+        bool number = **heading == '#'; /* a leading '#' right-aligns the column */
 
-        xml_writer_leaf(out, "th", number ? "number" : NULL, "%s", *heading + number);
+        xml_writer_element(out, "th", number ? "number" : NULL, "%s", *heading + number);
     }
-    xml_writer_close(out);
-    xml_writer_close(out);
+    xml_writer_close_element(out);
+    xml_writer_close_element(out);
+    xml_writer_open_element(out, "tbody", NULL);
 }
 
-static void write_verdicts(xmlTextWriter *out, const struct story *story)
+static void close_table(xmlTextWriter *out)
+{
+    xml_writer_close_element(out);
+    xml_writer_close_element(out);
+    xml_writer_close_element(out);
+}
+
+static void write_expectation_results(xmlTextWriter *out, const struct run_summary *summary)
 {
     static const char *const headings[] = {"verdict", "expected", "#line", NULL};
     int i;
 
-    if (story->n_verdicts == 0) {
+    if (summary->n_verdicts == 0) {
         return;
     }
-    xml_writer_leaf(out, "h3", NULL, "What it expects");
-    xml_writer_open(out, "div");
-    xml_writer_set(out, "class", "scroll");
-    xml_writer_open(out, "table");
-    xml_writer_set(out, "class", "verdicts");
-    write_headings(out, headings);
-    xml_writer_open(out, "tbody");
-    for (i = 0; i < story->n_verdicts; i++) {
-        const struct run_verdict *verdict = &story->verdict[i];
+    xml_writer_element(out, "h3", NULL, "Expectations");
+    open_table(out, "verdicts", headings);
+    for (i = 0; i < summary->n_verdicts; i++) {
+        const struct run_verdict *verdict = &summary->verdict[i];
 
-        xml_writer_open(out, "tr");
-        xml_writer_set(out, "class", verdict->held ? "held" : "broke");
-        xml_writer_open(out, "td");
-        write_word(out, verdict->held, "✓ held", "✕ broke");
-        xml_writer_close(out);
-        xml_writer_leaf(
+        xml_writer_open_element(out, "tr", verdict->passed ? "ok" : "failed");
+        xml_writer_open_element(out, "td", NULL);
+        write_pass_fail_badge(out, verdict->passed, "✓ ok", "✕ FAILED");
+        xml_writer_close_element(out);
+        xml_writer_element(
             out, "td", "what", "%s%s%s", verdict->text, verdict->why[0] != '\0' ? ": " : "",
             verdict->why);
         if (verdict->expect != NULL) {
-            xml_writer_leaf(out, "td", "number", "%d", verdict->expect->line);
+            xml_writer_element(out, "td", "number", "%d", verdict->expect->line);
         } else {
-            xml_writer_leaf(out, "td", "number", "always");
+            xml_writer_element(out, "td", "number", "always");
         }
-        xml_writer_close(out);
+        xml_writer_close_element(out);
     }
-    xml_writer_close(out);
-    xml_writer_close(out);
-    xml_writer_close(out);
+    close_table(out);
 }
 
-static void write_entry(
-    xmlTextWriter *out, const struct story *story, const struct run_entry *entry)
+static void write_timeline_row(
+    xmlTextWriter *out, const struct run_summary *summary, const struct run_entry *entry)
 {
-    const char *kind = run_kind_name(entry->kind);
+    const char *kind = run_timeline_kind_name(entry->kind);
     char time[48];
 
-    xml_writer_open(out, "tr");
-    xml_writer_set(
-        out, "class", "%s%s", kind, run_summary_is_down(story, entry->at_ms) ? " down" : "");
-    run_summary_time(entry->at_ms, story->end_ms, time, sizeof time);
-    xml_writer_leaf(out, "td", "number", "%s", time + strspn(time, " "));
-    xml_writer_leaf(out, "td", NULL, "%s", run_summary_where(story, entry));
-    xml_writer_leaf(out, "td", "kind", "%s", kind);
-    xml_writer_open(out, "td");
-    xml_writer_set(out, "class", "what");
+    xml_writer_open_element(out, "tr", NULL);
+    xml_writer_set_attribute(
+        out, "class", "%s%s", kind,
+        run_summary_has_outage_at(summary, entry->at_ms) ? " down" : "");
+    report_format_time(entry->at_ms, summary->end_ms, time, sizeof time);
+    xml_writer_element(out, "td", "number", "%s", time + strspn(time, " "));
+    xml_writer_element(out, "td", NULL, "%s", run_summary_entry_node(summary, entry));
+    xml_writer_element(out, "td", "kind", "%s", kind);
+    xml_writer_open_element(out, "td", "what");
     xml_writer_text(
-        out, "%s%s", entry->kind == RUN_COMMAND || entry->kind == RUN_QUESTION ? "$ " : "",
-        run_summary_words(story, entry));
+        out, "%s%s", entry->kind == RUN_COMMAND || entry->kind == RUN_QUERY ? "$ " : "",
+        run_summary_entry_text(summary, entry));
     if (entry->kind == RUN_COMMAND && entry->name[0] != '\0') {
-        xml_writer_leaf(out, "span", "effect", "  %s", entry->name);
+        xml_writer_element(out, "span", "effect", "  %s", entry->name);
     }
-    xml_writer_close(out);
-    xml_writer_close(out);
+    xml_writer_close_element(out);
+    xml_writer_close_element(out);
 }
 
-static void write_timeline(xmlTextWriter *out, const struct story *story, bool open)
+static void write_timeline_table(xmlTextWriter *out, const struct run_summary *summary, bool open)
 {
     static const char *const headings[] = {"#time", "node", "what", "", NULL};
-    int rows = story->n_entries < ROWS_MAX ? story->n_entries : ROWS_MAX, i;
+    int rows = summary->n_entries < ROWS_MAX ? summary->n_entries : ROWS_MAX, i;
 
-    xml_writer_open(out, "details");
+    xml_writer_open_element(out, "details", NULL);
     if (open) {
-        xml_writer_set(out, "open", "open");
+        xml_writer_set_attribute(out, "open", "open");
     }
-    xml_writer_leaf(out, "summary", NULL, "The timeline, %d lines", story->n_entries);
-    xml_writer_open(out, "div");
-    xml_writer_set(out, "class", "scroll");
-    xml_writer_open(out, "table");
-    xml_writer_set(out, "class", "timeline");
-    write_headings(out, headings);
-    xml_writer_open(out, "tbody");
+    xml_writer_element(out, "summary", NULL, "The timeline, %d lines", summary->n_entries);
+    open_table(out, "timeline", headings);
     for (i = 0; i < rows; i++) {
-        write_entry(out, story, &story->entry[i]);
+        write_timeline_row(out, summary, &summary->entry[i]);
     }
-    xml_writer_close(out);
-    xml_writer_close(out);
-    xml_writer_close(out);
-    if (rows < story->n_entries) {
-        xml_writer_leaf(
-            out, "p", "about", "and %d more lines, which baton simulate --json has",
-            story->n_entries - rows);
+    close_table(out);
+    if (rows < summary->n_entries) {
+        xml_writer_element(
+            out, "p", "about",
+            "%d more lines are omitted; baton simulate --json prints all of them",
+            summary->n_entries - rows);
     }
-    xml_writer_close(out);
+    xml_writer_close_element(out);
 }
 
-/* ---- One story, and its line in the index ---------------------------------------------- */
+/* ---- One scenario, and its row in the index -------------------------------------------- */
 
-static void write_row(struct report_html *html, const struct story *story)
+static void write_index_row(struct report_html *html, const struct run_summary *summary)
 {
     xmlTextWriter *out = html->rows;
     char text[64];
 
-    xml_writer_open(out, "tr");
-    xml_writer_set(out, "class", story->passed ? "passed" : "failed");
-    xml_writer_open(out, "td");
-    write_word(out, story->passed, "✓ passed", "✕ failed");
-    xml_writer_close(out);
-    xml_writer_open(out, "td");
-    xml_writer_set(out, "class", "what");
-    xml_writer_open(out, "a");
-    xml_writer_set(out, "href", "#story-%d", html->stories);
-    xml_writer_text(out, "%s", story->name);
-    xml_writer_close(out);
-    xml_writer_close(out);
-    xml_writer_open(out, "td");
-    report_draw_strip(out, story);
-    xml_writer_close(out);
-    xml_writer_leaf(out, "td", "number", "%s", longest_outage(story, text, sizeof text));
-    xml_writer_leaf(out, "td", "number", "%d", story->figures.moves);
-    xml_writer_leaf(out, "td", "number", "%s", run_summary_span(story->end_ms, text, sizeof text));
-    xml_writer_close(out);
+    xml_writer_open_element(out, "tr", summary->passed ? "passed" : "failed");
+    xml_writer_open_element(out, "td", NULL);
+    write_pass_fail_badge(out, summary->passed, "✓ passed", "✕ FAILED");
+    xml_writer_close_element(out);
+    xml_writer_open_element(out, "td", "what");
+    xml_writer_open_element(out, "a", NULL);
+    xml_writer_set_attribute(out, "href", "#scenario-%d", html->n_scenarios);
+    xml_writer_text(out, "%s", summary->name);
+    xml_writer_close_element(out);
+    xml_writer_close_element(out);
+    xml_writer_open_element(out, "td", NULL);
+    report_draw_thumbnail(out, summary);
+    xml_writer_close_element(out);
+    xml_writer_element(
+        out, "td", "number", "%s", format_longest_outage(summary, text, sizeof text));
+    xml_writer_element(out, "td", "number", "%d", summary->statistics.moves);
+    xml_writer_element(
+        out, "td", "number", "%s", report_format_duration(summary->end_ms, text, sizeof text));
+    xml_writer_close_element(out);
 }
 
-static void write_story(struct report_html *html, const struct story *story)
+static void write_scenario_section(struct report_html *html, const struct run_summary *summary)
 {
     xmlTextWriter *out = html->out;
 
-    xml_writer_open(out, "section");
-    xml_writer_set(out, "class", "story %s", story->passed ? "passed" : "failed");
-    xml_writer_set(out, "id", "story-%d", html->stories);
-    write_head(out, story, html->alone);
-    report_draw(out, story);
-    write_legend(out, story);
-    write_verdicts(out, story);
-    write_timeline(out, story, html->alone || !story->passed);
-    xml_writer_close(out);
+    xml_writer_open_element(out, "section", NULL);
+    xml_writer_set_attribute(out, "class", "scenario %s", summary->passed ? "passed" : "failed");
+    xml_writer_set_attribute(out, "id", "scenario-%d", html->n_scenarios);
+    write_scenario_heading(out, summary, html->alone);
+    report_draw_timeline_svg(out, summary);
+    write_legend(out, summary);
+    write_expectation_results(out, summary);
+    write_timeline_table(out, summary, html->alone || !summary->passed);
+    xml_writer_close_element(out);
 }
 
-void report_html_add(struct report_html *html, const struct story *story)
+void report_html_add(struct report_html *html, const struct run_summary *summary)
 {
-    html->stories++;
-    html->passed += story->passed;
-    if (html->stories == 1) {
-        snprintf(html->title, sizeof html->title, "%.200s", story->name);
+    html->n_scenarios++;
+    html->passed += summary->passed;
+    if (html->n_scenarios == 1) {
+        snprintf(html->title, sizeof html->title, "%.200s", summary->name);
     }
-    write_row(html, story);
-    write_story(html, story);
+    write_index_row(html, summary);
+    write_scenario_section(html, summary);
 }
 
 /* ---- The page -------------------------------------------------------------------------- */
 
-static void write_top(xmlTextWriter *out, const struct report_html *html)
+static void write_page_start(xmlTextWriter *out, const struct report_html *html)
 {
     char title[sizeof html->title + 64];
 
     if (html->alone) {
         snprintf(title, sizeof title, "%s", html->title);
     } else {
-        snprintf(title, sizeof title, "%d of %d scenarios passed", html->passed, html->stories);
+        snprintf(title, sizeof title, "%d of %d scenarios passed", html->passed, html->n_scenarios);
     }
-    xml_writer_page(out, "baton simulate", title, report_html_style);
-    xml_writer_open(out, "body");
-    /* What the drawings fill with. */
-    raw(out, "<svg class=\"defs\" aria-hidden=\"true\"><defs>"
+    xml_writer_write_html_head(out, title, report_html_style);
+    xml_writer_open_element(out, "body", NULL);
+    /* Fill patterns for the drawings. */
+    write_raw_html(
+        out, "<svg class=\"defs\" aria-hidden=\"true\"><defs>"
              "<pattern id=\"skip\" width=\"7\" height=\"7\" patternUnits=\"userSpaceOnUse\" "
              "patternTransform=\"rotate(45)\"><line class=\"stroke-skip\" y2=\"7\"/></pattern>"
              "<pattern id=\"both\" width=\"9\" height=\"9\" patternUnits=\"userSpaceOnUse\" "
@@ -379,40 +357,33 @@ static void write_top(xmlTextWriter *out, const struct report_html *html)
              "</defs></svg>\n");
 }
 
-static void write_index(xmlTextWriter *out, const struct report_html *html)
+static void write_scenario_index_table(xmlTextWriter *out, const struct report_html *html)
 {
-    static const char *const headings[] = {"verdict", "scenario",      "who serves", "#outage",
+    static const char *const headings[] = {"verdict", "scenario",      "active node", "#outage",
                                            "#moves",  "#virtual time", NULL};
 
-    xml_writer_open(out, "header");
-    xml_writer_leaf(out, "h1", NULL, "%d of %d scenarios passed", html->passed, html->stories);
-    xml_writer_open(out, "div");
-    xml_writer_set(out, "class", "scroll");
-    xml_writer_open(out, "table");
-    xml_writer_set(out, "class", "index");
-    write_headings(out, headings);
-    xml_writer_open(out, "tbody");
-    raw(out, (const char *)xmlBufferContent(html->index));
-    xml_writer_close(out);
-    xml_writer_close(out);
-    xml_writer_close(out);
-    xml_writer_close(out);
+    xml_writer_open_element(out, "header", NULL);
+    xml_writer_element(
+        out, "h1", NULL, "%d of %d scenarios passed", html->passed, html->n_scenarios);
+    open_table(out, "index", headings);
+    write_raw_html(out, (const char *)xmlBufferContent(html->index));
+    close_table(out);
+    xml_writer_close_element(out);
 }
 
-const char *report_html_end(struct report_html *html, size_t *len)
+const char *report_html_build_page(struct report_html *html, size_t *len)
 {
     xmlTextWriter *out = xmlNewTextWriterMemory(html->all, 0);
     bool ok = xmlTextWriterFlush(html->out) >= 0 && xmlTextWriterFlush(html->rows) >= 0;
 
-    write_top(out, html);
+    write_page_start(out, html);
     if (!html->alone) {
-        write_index(out, html);
+        write_scenario_index_table(out, html);
     }
-    xml_writer_open(out, "main");
-    xml_writer_set(out, "class", html->alone ? "alone" : "several");
-    raw(out, (const char *)xmlBufferContent(html->body));
-    xml_writer_close(out);
-    raw(out, "\n");
+    xml_writer_open_element(out, "main", html->alone ? "alone" : "several");
+    write_raw_html(out, (const char *)xmlBufferContent(html->body));
+    xml_writer_close_element(out);
+    write_raw_html(out, "\n");
     ok = xmlTextWriterEndDocument(out) >= 0 && xmlTextWriterFlush(out) >= 0 && ok;
     xmlFreeTextWriter(out);
     *len = (size_t)xmlBufferLength(html->all);

@@ -1,5 +1,5 @@
-/* JUnit XML, as Jenkins, GitLab and others read it: a suite for each scenario, a case for
- * each expectation. Times are virtual seconds, so that the same seed gives the same bytes. */
+/* Writes JUnit XML for Jenkins, GitLab and others: a test suite for each scenario, a test case for
+ * each expectation. Times are virtual seconds, so the same seed gives the same output. */
 #include "report.h"
 
 #include <stdlib.h>
@@ -35,13 +35,14 @@ void report_junit_free(struct report_junit *junit)
     free(junit);
 }
 
-static void set_seconds(xmlTextWriter *out, int64_t ms)
+static void set_time_attribute(xmlTextWriter *out, int64_t ms)
 {
-    xml_writer_set(out, "time", "%lld.%03lld", (long long)(ms / 1000), (long long)(ms % 1000));
+    xml_writer_set_attribute(
+        out, "time", "%lld.%03lld", (long long)(ms / 1000), (long long)(ms % 1000));
 }
 
-/* "tests/scenario/lunch.lua" is "tests.scenario.lunch": what consumers make folders of. */
-static void class_name(const char *file, char *name, size_t size)
+/* Converts "tests/scenario/lunch.lua" to "tests.scenario.lunch", which viewers show as a tree. */
+static void file_path_to_class_name(const char *file, char *name, size_t size)
 {
     size_t len;
     char *at;
@@ -61,99 +62,118 @@ static void class_name(const char *file, char *name, size_t size)
     }
 }
 
-static void open_case(
-    xmlTextWriter *out, const struct story *story, const char *name, const char *class, int line)
+static void open_test_case(
+    xmlTextWriter *out, const struct run_summary *summary, const char *name, const char *class,
+    int line)
 {
-    xml_writer_open(out, "testcase");
-    xml_writer_set(out, "name", "%s", name);
-    xml_writer_set(out, "classname", "%s", class);
-    xml_writer_set(out, "file", "%s", story->file);
+    xml_writer_open_element(out, "testcase", NULL);
+    xml_writer_set_attribute(out, "name", "%s", name);
+    xml_writer_set_attribute(out, "classname", "%s", class);
+    xml_writer_set_attribute(out, "file", "%s", summary->file);
     if (line > 0) {
-        xml_writer_set(out, "line", "%d", line);
+        xml_writer_set_attribute(out, "line", "%d", line);
     }
-    set_seconds(out, story->end_ms);
+    set_time_attribute(out, summary->end_ms);
 }
 
-static void write_case(
-    xmlTextWriter *out, const struct story *story, const struct run_verdict *verdict,
+static void write_test_case(
+    xmlTextWriter *out, const struct run_summary *summary, const struct run_verdict *verdict,
     const char *class)
 {
     int line = verdict->expect != NULL ? verdict->expect->line : 0;
 
-    open_case(out, story, verdict->text, class, line);
-    if (!verdict->held) {
-        xml_writer_open(out, "failure");
-        xml_writer_set(out, "message", "%s", verdict->why);
-        xml_writer_set(out, "type", "%s", verdict->expect != NULL ? "expectation" : "invariant");
+    open_test_case(out, summary, verdict->text, class, line);
+    if (!verdict->passed) {
+        xml_writer_open_element(out, "failure", NULL);
+        xml_writer_set_attribute(out, "message", "%s", verdict->why);
+        xml_writer_set_attribute(
+            out, "type", "%s", verdict->expect != NULL ? "expectation" : "invariant");
         if (line > 0) {
             xml_writer_text(
-                out, "%s:%d: expected %s: %s", story->file, line, verdict->text, verdict->why);
+                out, "%s:%d: expected %s: %s", summary->file, line, verdict->text, verdict->why);
         } else {
-            xml_writer_text(out, "%s: expected %s: %s", story->file, verdict->text, verdict->why);
+            xml_writer_text(out, "%s: expected %s: %s", summary->file, verdict->text, verdict->why);
         }
         xmlTextWriterEndElement(out);
     }
     xmlTextWriterEndElement(out);
 }
 
-/* What the story has to say beside its verdicts: it could not be run, or has none. */
-static void write_whole(xmlTextWriter *out, const struct story *story, const char *class)
+/* Returns the error text `why` without its "file:line: " prefix. */
+static const char *skip_file_and_line_prefix(const char *why)
 {
-    open_case(out, story, "runs to its end", class, 0);
-    if (!story->passed) {
-        xml_writer_open(out, story->stopped ? "error" : "failure");
-        xml_writer_set(out, "message", "%s", run_summary_bare(story->why));
-        xml_writer_set(out, "type", "%s", story->stopped ? "error" : "scenario");
-        xml_writer_text(out, "%s", story->why);
+    const char *at = why;
+
+    while ((at = strchr(at, ':')) != NULL) {
+        size_t digits = strspn(at + 1, "0123456789");
+
+        if (digits > 0 && strncmp(at + 1 + digits, ": ", 2) == 0) {
+            return at + digits + 3;
+        }
+        at++;
+    }
+    return why;
+}
+
+/* Writes a test case for the scenario as a whole. */
+static void write_scenario_test_case(
+    xmlTextWriter *out, const struct run_summary *summary, const char *class)
+{
+    open_test_case(out, summary, "runs to its end", class, 0);
+    if (!summary->passed) {
+        xml_writer_open_element(out, summary->stopped ? "error" : "failure", NULL);
+        xml_writer_set_attribute(out, "message", "%s", skip_file_and_line_prefix(summary->why));
+        xml_writer_set_attribute(out, "type", "%s", summary->stopped ? "error" : "scenario");
+        xml_writer_text(out, "%s", summary->why);
         xmlTextWriterEndElement(out);
     }
     xmlTextWriterEndElement(out);
 }
 
-void report_junit_add(struct report_junit *junit, const struct story *story)
+void report_junit_add(struct report_junit *junit, const struct run_summary *summary)
 {
     xmlTextWriter *out = junit->out;
-    int broken = story->n_verdicts - story->held, i;
-    /* A failure that no verdict tells is a case of its own, and so is a story without any. */
-    bool whole = story->stopped || story->n_verdicts == 0 || (!story->passed && broken == 0);
-    int failures = broken + (whole && !story->passed && !story->stopped), tests;
+    int broken = summary->n_verdicts - summary->n_ok, i;
+    /* Add a test case for the scenario if it has no expectations, or failed for another reason. */
+    bool whole = summary->stopped || summary->n_verdicts == 0 || (!summary->passed && broken == 0);
+    int failures = broken + (whole && !summary->passed && !summary->stopped), tests;
     char class[512];
 
-    class_name(story->file, class, sizeof class);
-    tests = story->n_verdicts + whole;
-    xml_writer_open(out, "testsuite");
-    xml_writer_set(out, "name", "%s", story->name);
-    xml_writer_set(out, "file", "%s", story->file);
-    xml_writer_set(out, "tests", "%d", tests);
-    xml_writer_set(out, "failures", "%d", failures);
-    xml_writer_set(out, "errors", "%d", story->stopped);
-    xml_writer_set(out, "skipped", "0");
-    set_seconds(out, story->end_ms);
-    for (i = 0; i < story->n_verdicts; i++) {
-        write_case(out, story, &story->verdict[i], class);
+    file_path_to_class_name(summary->file, class, sizeof class);
+    tests = summary->n_verdicts + whole;
+    xml_writer_open_element(out, "testsuite", NULL);
+    xml_writer_set_attribute(out, "name", "%s", summary->name);
+    xml_writer_set_attribute(out, "file", "%s", summary->file);
+    xml_writer_set_attribute(out, "tests", "%d", tests);
+    xml_writer_set_attribute(out, "failures", "%d", failures);
+    xml_writer_set_attribute(out, "errors", "%d", summary->stopped);
+    xml_writer_set_attribute(out, "skipped", "0");
+    set_time_attribute(out, summary->end_ms);
+    for (i = 0; i < summary->n_verdicts; i++) {
+        write_test_case(out, summary, &summary->verdict[i], class);
     }
     if (whole) {
-        write_whole(out, story, class);
+        write_scenario_test_case(out, summary, class);
     }
     junit->tests += tests;
     junit->failures += failures;
-    junit->errors += story->stopped;
-    junit->ms += story->end_ms;
+    junit->errors += summary->stopped;
+    junit->ms += summary->end_ms;
     xmlTextWriterEndElement(out);
 }
 
-const char *report_junit_end(struct report_junit *junit, size_t *len)
+const char *report_junit_build_document(struct report_junit *junit, size_t *len)
 {
     xmlTextWriter *out = xmlNewTextWriterMemory(junit->all, 0);
     bool ok = xmlTextWriterFlush(junit->out) >= 0;
 
     xmlTextWriterStartDocument(out, NULL, "UTF-8", NULL);
-    xml_writer_open(out, "testsuites");
-    xml_writer_set(out, "name", "baton simulate");
-    xml_writer_set(out, "tests", "%d", junit->tests);
-    xml_writer_set(out, "failures", "%d", junit->failures);
-    xml_writer_set(out, "errors", "%d", junit->errors);
-    set_seconds(out, junit->ms);
+    xml_writer_open_element(out, "testsuites", NULL);
+    xml_writer_set_attribute(out, "name", "baton simulate");
+    xml_writer_set_attribute(out, "tests", "%d", junit->tests);
+    xml_writer_set_attribute(out, "failures", "%d", junit->failures);
+    xml_writer_set_attribute(out, "errors", "%d", junit->errors);
+    set_time_attribute(out, junit->ms);
     xmlTextWriterWriteRaw(out, (const xmlChar *)"\n");
     xmlTextWriterWriteRaw(out, xmlBufferContent(junit->body));
     ok = xmlTextWriterEndDocument(out) >= 0 && xmlTextWriterFlush(out) >= 0 && ok;

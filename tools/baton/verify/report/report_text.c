@@ -1,63 +1,65 @@
-/* A story for people: on a terminal, or in a log. */
+/* Prints a scenario's run as text, for a terminal or a log. */
 #include "report.h"
 
 #include <string.h>
 
-#define STATES_MAX 16 /* of a node in its line */
+#define STATES_MAX 16 /* states listed per node */
 
-static const char *colour_of(const struct run_entry *entry)
+static const char *get_entry_colour(const struct run_entry *entry)
 {
     switch (entry->kind) {
     case RUN_FAULT:
     case RUN_OPERATOR:
     case RUN_ALERT:
-        return print_bold();
+        return ansi_bold();
     case RUN_STATE:
-        return print_colour(fsm_state_name(entry->to));
+        return ansi_colour_for_status(fsm_state_name(entry->to));
     case RUN_GRANT:
-        return print_colour("running");
+        return ansi_colour_for_status("running");
     case RUN_OUTAGE:
-        return print_colour(entry->begins ? "fail" : "ok");
+        return ansi_colour_for_status(entry->begins ? "fail" : "ok");
     case RUN_PROBE:
-        return print_colour(group_outcome_name(entry->outcome));
+        return ansi_colour_for_status(group_outcome_name(entry->outcome));
     case RUN_STEP:
-        return entry->begins ? "" : print_colour(group_outcome_name(entry->outcome));
-    case RUN_QUESTION:
+        return entry->begins ? "" : ansi_colour_for_status(group_outcome_name(entry->outcome));
+    case RUN_QUERY:
     case RUN_HOOK:
     case RUN_CHANGE:
-        return print_dim();
+        return ansi_dim();
     default:
-        return entry->level >= WORLD_WARNING ? print_colour("fail") : "";
+        return entry->level >= WORLD_WARNING ? ansi_colour_for_status("fail") : "";
     }
 }
 
-static void print_entry(const struct story *story, const struct run_entry *entry, int width)
+static void print_timeline_entry(
+    const struct run_summary *summary, const struct run_entry *entry, int width)
 {
-    bool command = entry->kind == RUN_COMMAND || entry->kind == RUN_QUESTION;
-    const char *colour = colour_of(entry);
+    bool command = entry->kind == RUN_COMMAND || entry->kind == RUN_QUERY;
+    const char *colour = get_entry_colour(entry);
     char time[48];
 
     printf(
-        "%s %s%s%s ", run_summary_time(entry->at_ms, story->end_ms, time, sizeof time),
-        print_colour("fail"), run_summary_is_down(story, entry->at_ms) ? "|" : " ", print_plain());
+        "%s %s%s%s ", report_format_time(entry->at_ms, summary->end_ms, time, sizeof time),
+        ansi_colour_for_status("fail"),
+        run_summary_has_outage_at(summary, entry->at_ms) ? "|" : " ", ansi_reset());
     printf(
-        "%-*s  %s%-8s%s  ", width, run_summary_where(story, entry), print_dim(),
-        run_kind_name(entry->kind), print_plain());
+        "%-*s  %s%-8s%s  ", width, run_summary_entry_node(summary, entry), ansi_dim(),
+        run_timeline_kind_name(entry->kind), ansi_reset());
     printf(
-        "%s%s%s%s", colour, command ? "$ " : "", run_summary_words(story, entry),
-        colour[0] != '\0' ? print_plain() : "");
+        "%s%s%s%s", colour, command ? "$ " : "", run_summary_entry_text(summary, entry),
+        colour[0] != '\0' ? ansi_reset() : "");
     if (entry->kind == RUN_COMMAND && entry->name[0] != '\0') {
-        printf("  %s(%s)%s", print_dim(), entry->name, print_plain());
+        printf("  %s(%s)%s", ansi_dim(), entry->name, ansi_reset());
     }
     putchar('\n');
 }
 
-static int names_width(const struct story *story)
+static int get_longest_node_name_length(const struct run_summary *summary)
 {
     int width = 0, i;
 
-    for (i = 0; i < story->n_nodes; i++) {
-        width = (int)strlen(story->node[i]) > width ? (int)strlen(story->node[i]) : width;
+    for (i = 0; i < summary->n_nodes; i++) {
+        width = (int)strlen(summary->node[i]) > width ? (int)strlen(summary->node[i]) : width;
     }
     return width;
 }
@@ -65,27 +67,27 @@ static int names_width(const struct story *story)
 static void print_state(const struct run_span *span)
 {
     printf(
-        "%s%s%s", print_colour(fsm_state_name(span->state)),
-        span->state == FSM_UNKNOWN ? "not seen" : fsm_state_name(span->state), print_plain());
+        "%s%s%s", ansi_colour_for_status(fsm_state_name(span->state)),
+        span->state == FSM_UNKNOWN ? "not checked" : fsm_state_name(span->state), ansi_reset());
 }
 
-/* "server01  Active until 1:06.2, Degraded until 5:10.0, Standby". Of too many the first ones and
- * the last. */
-static void print_states(const struct story *story, int node, int width)
+/* Prints a node's states, e.g. "server01  Active until 1:06.2, Degraded until 5:10.0, Standby". Of
+ * too many states, only the first STATES_MAX and the last are printed. */
+static void print_node_state_history(const struct run_summary *summary, int node, int width)
 {
     const struct run_span *last = NULL;
     char time[48];
     int i, count = 0;
 
-    printf("  %-*s  ", width, run_summary_node(story, node));
-    for (i = 0; i < story->n_spans; i++) {
-        const struct run_span *span = &story->span[i];
+    printf("  %-*s  ", width, run_summary_node_name(summary, node));
+    for (i = 0; i < summary->n_spans; i++) {
+        const struct run_span *span = &summary->span[i];
 
         if (span->node != node || (last != NULL && last->state == span->state)) {
             continue;
         }
         if (last != NULL && count <= STATES_MAX) {
-            run_summary_time(span->from_ms, story->end_ms, time, sizeof time);
+            report_format_time(span->from_ms, summary->end_ms, time, sizeof time);
             printf(" until %s, ", time + strspn(time, " "));
         }
         last = span;
@@ -100,17 +102,17 @@ static void print_states(const struct story *story, int node, int width)
     putchar('\n');
 }
 
-void report_text_timeline(const struct story *story)
+void report_print_timeline(const struct run_summary *summary)
 {
-    int width = names_width(story), i;
+    int width = get_longest_node_name_length(summary), i;
 
-    printf("%s%s%s  %s\n\n", print_bold(), story->name, print_plain(), story->file);
-    for (i = 0; i < story->n_entries; i++) {
-        print_entry(story, &story->entry[i], width);
+    printf("%s%s%s  %s\n\n", ansi_bold(), summary->name, ansi_reset(), summary->file);
+    for (i = 0; i < summary->n_entries; i++) {
+        print_timeline_entry(summary, &summary->entry[i], width);
     }
     putchar('\n');
-    for (i = 0; i < story->n_nodes; i++) {
-        print_states(story, i, width);
+    for (i = 0; i < summary->n_nodes; i++) {
+        print_node_state_history(summary, i, width);
     }
     putchar('\n');
 }
@@ -118,57 +120,54 @@ void report_text_timeline(const struct story *story)
 static void print_expectation(const struct run_verdict *verdict)
 {
     printf(
-        "  %s%s%s  %s", print_colour(verdict->held ? "ok" : "fail"),
-        verdict->held ? "held " : "broke", print_plain(), verdict->text);
+        "  %s%s%s  %s", ansi_colour_for_status(verdict->passed ? "ok" : "fail"),
+        verdict->passed ? "ok    " : "FAILED", ansi_reset(), verdict->text);
     if (verdict->expect != NULL) {
-        printf(" %s(line %d)%s", print_dim(), verdict->expect->line, print_plain());
+        printf(" %s(line %d)%s", ansi_dim(), verdict->expect->line, ansi_reset());
     }
     printf("%s%s\n", verdict->why[0] != '\0' ? ": " : "", verdict->why);
 }
 
-static void print_figures(const struct story *story)
+static void print_run_statistics(const struct run_summary *summary)
 {
-    const struct run_figures *figures = &story->figures;
+    const struct run_statistics *statistics = &summary->statistics;
     char outage[48], two[48], end[48];
 
-    printf("  %s", print_dim());
-    if (figures->outage_longest_ms > 0) {
+    printf("  %s", ansi_dim());
+    if (statistics->outage_longest_ms > 0) {
         printf(
             "longest outage %s",
-            run_summary_span(figures->outage_longest_ms, outage, sizeof outage));
+            report_format_duration(statistics->outage_longest_ms, outage, sizeof outage));
     } else {
         printf("no outage");
     }
-    if (figures->two_ms > 0) {
-        printf(", two served for %s", run_summary_span(figures->two_ms, two, sizeof two));
+    if (statistics->split_brain_ms > 0) {
+        printf(
+            ", split brain for %s",
+            report_format_duration(statistics->split_brain_ms, two, sizeof two));
     }
     printf(
-        ", %d move%s, %lld probes, %s of virtual time%s\n", figures->moves,
-        figures->moves == 1 ? "" : "s", (long long)figures->probes,
-        run_summary_span(story->end_ms, end, sizeof end), print_plain());
+        ", %d move%s, %lld probes, %s of virtual time%s\n", statistics->moves,
+        statistics->moves == 1 ? "" : "s", (long long)statistics->probes,
+        report_format_duration(summary->end_ms, end, sizeof end), ansi_reset());
 }
 
-void report_text_verdict(const struct story *story, bool every)
+void report_print_verdict(const struct run_summary *summary, bool every)
 {
     int i;
 
     printf(
-        "%s%s%s  %s  (%s)\n", print_colour(story->passed ? "ok" : "fail"),
-        story->passed ? "passed" : "FAILED", print_plain(), story->name, story->file);
-    for (i = 0; i < story->n_verdicts; i++) {
-        if (every || !story->verdict[i].held) {
-            print_expectation(&story->verdict[i]);
+        "%s%s%s  %s  (%s)\n", ansi_colour_for_status(summary->passed ? "ok" : "fail"),
+        summary->passed ? "passed" : "FAILED", ansi_reset(), summary->name, summary->file);
+    for (i = 0; i < summary->n_verdicts; i++) {
+        if (every || !summary->verdict[i].passed) {
+            print_expectation(&summary->verdict[i]);
         }
     }
-    if (!story->passed && story->held == story->n_verdicts) {
-        printf("  %s\n", story->why); /* what no verdict says */
+    if (!summary->passed && summary->n_ok == summary->n_verdicts) {
+        printf("  %s\n", summary->why); /* a failure other than an unmet expectation */
     }
     if (every) {
-        print_figures(story);
+        print_run_statistics(summary);
     }
-}
-
-void report_text_summary(int passed, int total)
-{
-    printf("%d of %d scenarios passed\n", passed, total);
 }

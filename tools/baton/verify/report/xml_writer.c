@@ -1,21 +1,24 @@
-/* Elements, attributes and text through libxml2's writer, which escapes. */
+/* Writes elements, attributes and text through libxml2's writer, which does the escaping. */
 #include "report.h"
 
 #include <stdarg.h>
 
 #define X(text) ((const xmlChar *)(text))
 
-void xml_writer_open(xmlTextWriter *out, const char *element)
+void xml_writer_open_element(xmlTextWriter *out, const char *element, const char *name)
 {
     xmlTextWriterStartElement(out, X(element));
+    if (name != NULL) {
+        xml_writer_set_attribute(out, "class", "%s", name);
+    }
 }
 
-void xml_writer_close(xmlTextWriter *out)
+void xml_writer_close_element(xmlTextWriter *out)
 {
     xmlTextWriterFullEndElement(out);
 }
 
-void xml_writer_set(xmlTextWriter *out, const char *name, const char *format, ...)
+void xml_writer_set_attribute(xmlTextWriter *out, const char *name, const char *format, ...)
 {
     va_list list;
 
@@ -33,47 +36,43 @@ void xml_writer_text(xmlTextWriter *out, const char *format, ...)
     va_end(list);
 }
 
-void xml_writer_leaf(
+void xml_writer_element(
     xmlTextWriter *out, const char *element, const char *name, const char *format, ...)
 {
     va_list list;
 
-    xml_writer_open(out, element);
-    if (name != NULL) {
-        xml_writer_set(out, "class", "%s", name);
-    }
+    xml_writer_open_element(out, element, name);
     va_start(list, format);
     xmlTextWriterWriteVFormatString(out, format, list);
     va_end(list);
-    xml_writer_close(out);
+    xml_writer_close_element(out);
 }
 
 static void write_meta(xmlTextWriter *out, const char *key, const char *value, const char *content)
 {
-    xml_writer_open(out, "meta");
-    xml_writer_set(out, key, "%s", value);
-    xml_writer_set(out, "content", "%s", content);
+    xml_writer_open_element(out, "meta", NULL);
+    xml_writer_set_attribute(out, key, "%s", value);
+    xml_writer_set_attribute(out, "content", "%s", content);
     xmlTextWriterEndElement(out);
 }
 
-void xml_writer_page(
-    xmlTextWriter *out, const char *generator, const char *title, const char *style)
+void xml_writer_write_html_head(xmlTextWriter *out, const char *title, const char *style)
 {
     xmlTextWriterWriteRaw(out, X("<!DOCTYPE html>\n"));
-    xml_writer_open(out, "html");
-    xml_writer_set(out, "lang", "en");
-    xml_writer_open(out, "head");
-    xml_writer_open(out, "meta");
-    xml_writer_set(out, "charset", "utf-8");
+    xml_writer_open_element(out, "html", NULL);
+    xml_writer_set_attribute(out, "lang", "en");
+    xml_writer_open_element(out, "head", NULL);
+    xml_writer_open_element(out, "meta", NULL);
+    xml_writer_set_attribute(out, "charset", "utf-8");
     xmlTextWriterEndElement(out);
     write_meta(
         out, "http-equiv", "Content-Security-Policy",
         "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'");
     write_meta(out, "name", "viewport", "width=device-width, initial-scale=1");
-    write_meta(out, "name", "generator", generator);
-    xml_writer_leaf(out, "title", NULL, "%s", title);
-    xml_writer_open(out, "style");
+    write_meta(out, "name", "generator", "baton simulate");
+    xml_writer_element(out, "title", NULL, "%s", title);
+    xml_writer_open_element(out, "style", NULL);
     xmlTextWriterWriteRaw(out, X(style));
-    xml_writer_close(out);
-    xml_writer_close(out);
+    xml_writer_close_element(out);
+    xml_writer_close_element(out);
 }

@@ -1,0 +1,27 @@
+--- For: any service that must run on exactly one server. This is the policy of a group that configures none. It runs
+--- the resources in <resources> on a node that meets the <require> elements; see baton.xml(5).
+---
+--- To change a setting, put <set name="…" value="…"/> into the group's <policy>; lua/defaults.lua lists the settings.
+---
+--- To test the policy, write a fault scenario and run it with `baton simulate`; see baton-policy(7).
+
+local defaults = require "defaults"
+
+-- Tags whose module has another name. Any other tag loads the module of its own name, so a new kind is one Lua file.
+local MODULES = { unit = "systemd", service = "windows", ["iis-pool"] = "iis" }
+
+local function read_resource(element)
+    local found, kind = pcall(require, MODULES[element.tag] or element.tag:gsub("%-", "_"))
+    if not found or type(kind) ~= "table" or not kind.from_xml then
+        error(("%s: <%s> is not a kind of resource; see baton.xml(5)%s")
+            :format(element.where, element.tag, found and "" or ": " .. kind), 0)
+    end
+    return kind.from_xml(element)
+end
+
+local resources = {}
+for i, element in ipairs(group.resources) do
+    resources[i] = read_resource(element)
+end
+
+return policy { settings = defaults.read(), resources = resources }

@@ -1,0 +1,87 @@
+-- A policy for tests of the daemon itself. The service runs on a node if the file NODE.up exists, and is healthy if
+-- NODE.ok exists. All commands run on the controller. With dark="true", the file NODE.dark makes the node unreachable.
+
+local function path(node, what)
+    return param.directory .. "/" .. node.name .. "." .. what
+end
+
+local function exists(node, what)
+    local result = exec { command = { "test", "-e", path(node, what) }, timeout = 5 }
+    if result.unknown then
+        return nil, result.detail
+    end
+    return result.ok, result.ok and "it is there" or "it is not there"
+end
+
+local function is_dark(node)
+    return param.dark and exists(node, "dark")
+end
+
+local function status(node)
+    if is_dark(node) then
+        return nil, "no answer"
+    end
+    local up, detail = exists(node, "up")
+    return up and "running" or up == false and "stopped" or nil, detail
+end
+
+-- A start blocks while the file param.gate exists, so that a test can inspect a move in progress.
+local function start(node)
+    local wait = 'while [ -e "$1" ]; do sleep 0.05; done; touch "$2"'
+    return exec {
+        command = param.gate and { "sh", "-c", wait, "sh", param.gate, path(node, "up") }
+            or { "touch", path(node, "up") },
+        timeout = param.gate and 60 or 5,
+    }
+end
+
+local function stop(node)
+    if is_dark(node) then
+        return nil, "no answer"
+    end
+    return exec { command = { "rm", "-f", path(node, "up") }, timeout = 5 }
+end
+
+-- A guardian needs commands that are plain data. A peer acts only on its own node.
+if group.peers then
+    local file = path(group.nodes[1], "up")
+    for _, node in ipairs(group.nodes) do
+        file = node.transport == "local" and path(node, "up") or file
+    end
+    start, stop = { "touch", file }, { "rm", "-f", file }
+    status = { "sh", "-c", '[ -e "$0" ] && echo "running: it is there" || echo "stopped: it is not there"', file }
+end
+
+local service = require("resource").new {
+    kind = "test", name = "service", start = start, stop = stop, status = status,
+    start_timeout = param.gate and 60 or 10, stop_timeout = 10,
+}
+
+-- Peers refuse two groups that have no address and the same resource names, so use the group's name.
+service.name = group.peers and group.name or service.name
+
+return policy {
+    defaults = false,
+    resources = { service },
+    status_every = param.every or 0.05,
+    probes = {
+        health = probe.custom {
+            run = function(node)
+                return exists(node, "ok")
+            end,
+            every = param.every or 0.05,
+            timeout = 5,
+            fall = 2,
+            rise = 2,
+        },
+    },
+    health = function(node)
+        return node.health.ok
+    end,
+    transitions = {
+        { from = "Standby", to = "FailingOver", when = active_unhealthy_for(0) },
+        { from = "Standby", to = "FailingBack", when = preferred_healthy_for(3600) },
+    },
+    alerts = param.alerts == "command" and { down = "failover", clear = "failback" } or nil,
+    settle = param.settle or 0.3,
+}

@@ -1,0 +1,15 @@
+# The manual pages, converted from Markdown. `ninja manual` writes web pages into manual/ of the build folder.
+find_program(LOWDOWN lowdown REQUIRED)
+set(convert ${CMAKE_CURRENT_SOURCE_DIR}/convert)
+file(GLOB_RECURSE pages CONFIGURE_DEPENDS *.md)
+foreach(page ${pages})
+  get_filename_component(name ${page} NAME_WLE)
+  string(REPLACE README baton.7 name ${name})
+  string(REGEX MATCH "[0-9]$" section ${name})
+  add_custom_command(OUTPUT ${name} DEPENDS ${page} ${convert} VERBATIM
+    COMMAND ${convert} man ${page} ${PROJECT_VERSION} > ${name})
+  list(APPEND man_pages ${name})
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${name} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section})
+endforeach()
+add_custom_target(man ALL DEPENDS ${man_pages})
+add_custom_target(manual COMMAND ${convert} html ${PROJECT_BINARY_DIR}/manual)

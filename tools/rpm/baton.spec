@@ -1,0 +1,111 @@
+# `tools/package rpm` fills in the version and the changelog. To build the result on Fedora:
+#     dnf builddep baton-*.src.rpm && rpmbuild --rebuild baton-*.src.rpm
+Name:           baton
+Version:        0
+Release:        1%{?dist}
+Summary:        Failover controller: one service, exactly one server
+License:        MIT
+Source0:        %{name}-%{version}.tar.gz
+
+BuildRequires:  cmake >= 3.25
+BuildRequires:  gcc
+BuildRequires:  golang-github-evanw-esbuild
+BuildRequires:  jansson-devel
+BuildRequires:  krb5-devel
+BuildRequires:  libcap-ng-devel
+BuildRequires:  libcurl-devel
+BuildRequires:  libevent-devel
+BuildRequires:  libnl3-devel
+BuildRequires:  libseccomp-devel
+BuildRequires:  libsmartcols-devel
+BuildRequires:  libxml2-devel
+BuildRequires:  lowdown
+BuildRequires:  lua-devel >= 5.4
+BuildRequires:  ninja-build
+BuildRequires:  openssl-devel
+BuildRequires:  pkgconf-pkg-config
+BuildRequires:  sqlite-devel
+BuildRequires:  uthash-devel
+Requires:       iproute
+Requires:       openssh-clients
+Requires(post): systemd
+Requires(preun): systemd
+Requires(postun): systemd
+Recommends:     curl
+Recommends:     gssntlmssp
+Recommends:     iputils
+Recommends:     jq
+Recommends:     polkit
+Suggests:       etcd
+Suggests:       ipmitool
+
+%description
+Baton keeps a service running on exactly one of several servers. It watches a
+primary and its standby, moves the service when the primary fails, and moves it
+back afterwards. This package has the daemon, the command line with its
+simulator, the policies, the hooks and the manual.
+
+%prep
+%autosetup
+
+%build
+cmake -S . -B build -G Ninja -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_SBINDIR=%{_sbindir} \
+    -DCMAKE_INSTALL_LIBEXECDIR=%{_libexecdir} -DCMAKE_INSTALL_DOCDIR=%{_docdir}/%{name} \
+    -DBATON_ZSH_DIR=share/zsh/site-functions
+cmake --build build %{?_smp_mflags}
+
+%install
+DESTDIR=%{buildroot} cmake --install build %{!?fedora:--strip}
+gzip -9n %{buildroot}%{_mandir}/man*/*
+install -d %{buildroot}%{_sysconfdir}/baton/conf.d %{buildroot}%{_sysconfdir}/baton/hooks
+install -m 644 tools/systemd/units %{buildroot}%{_sysconfdir}/baton/units
+install -m 644 README.md SECURITY.md .github/CHANGELOG.md %{buildroot}%{_docdir}/%{name}
+
+%check
+build/tools/baton/baton policy check --time 5 policies/postfix-floating-ip.lua
+
+# The scripts call systemd directly, because its macros do not exist where rpmbuild runs on Debian.
+%post
+systemd-sysusers baton.conf || :
+systemd-tmpfiles --create baton.conf || :
+if [ "$1" -eq 1 ]; then
+    systemctl --no-reload preset batond.service baton-guardian.socket baton-runner.socket || :
+fi
+
+# In peer mode, stopping the guardian stops the service, because another server takes over.
+%preun
+if [ "$1" -eq 0 ]; then
+    systemctl disable --now batond.service baton-guardian.socket baton-runner.socket || :
+    systemctl stop baton-guardian.service baton-runner.service || :
+fi
+
+# An upgrade restarts the daemon and its guardian. The service stays where it is.
+%postun
+systemctl daemon-reload || :
+if [ "$1" -ge 1 ]; then
+    systemctl try-restart batond.service || :
+    systemctl try-restart baton-guardian.service || :
+fi
+
+%files
+%license LICENSE
+%doc %{_docdir}/%{name}
+%dir %{_sysconfdir}/baton
+%dir %{_sysconfdir}/baton/conf.d
+%dir %{_sysconfdir}/baton/hooks
+%config(noreplace) %{_sysconfdir}/baton/units
+%{_bindir}/baton
+%{_bindir}/baton-migrate
+%{_sbindir}/baton-guardian
+%{_sbindir}/batond
+%{_libexecdir}/baton
+%{_datadir}/baton
+%{_datadir}/bash-completion/completions/baton
+%{_datadir}/polkit-1/rules.d/50-baton.rules
+%{_datadir}/zsh/site-functions/_baton
+%{_mandir}/man[1578]/baton*
+%{_prefix}/lib/systemd/system/baton*
+%{_prefix}/lib/sysusers.d/baton.conf
+%{_prefix}/lib/tmpfiles.d/baton.conf
+
+%changelog
