@@ -157,7 +157,7 @@ const render_current_wait = ({ waiting: wait }) => wait && Date.now() - wait.beg
         wait.due && wait.due > Date.now() && `Timeout in ${format_duration(wait.due - Date.now())}.`, wait.detail && el("span.detail", null, wait.detail)));
 
 function render_node_card(group, node, me, lost) {
-    const health_label = { no: "Unhealthy", unsure: "Not known to be healthy" }[node.healthy];
+    const health_label = { no: "Unhealthy", unsure: "Health unknown" }[node.healthy];
     return el("article.node", { "data-key": node.name },
         el("header", null, node.owns_group && create_owner_icon(), el("h3", null, node.name, el("span.address", null, " ", node.address)),
             el("span.state." + (sign[node.state] ?? "unknown"), null, create_icon(sign[node.state] ?? "unknown"), format_node_state(node))),

@@ -197,7 +197,7 @@ static void explain_why_cannot_move_back(const struct group *g, int home, char *
     if (n->healthy != GROUP_YES) {
         snprintf(
             why, size, "that node is %s: %s",
-            n->healthy == GROUP_NO ? "not healthy" : "not known to be healthy", n->health_why);
+            n->healthy == GROUP_NO ? "not healthy" : "of unknown health", n->health_why);
     } else if (n->state != FSM_STANDBY) {
         snprintf(why, size, "that node is not in Standby: %s", n->status_why);
     }

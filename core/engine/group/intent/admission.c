@@ -245,7 +245,7 @@ enum baton_err group_check_takeover_allowed(
     if (n->healthy != GROUP_YES && !last) {
         return baton_fail(
             error, BATON_REFUSED, "%s is %s: %s", n->name,
-            n->healthy == GROUP_NO ? "not healthy" : "not known to be healthy", n->health_why);
+            n->healthy == GROUP_NO ? "not healthy" : "of unknown health", n->health_why);
     }
     if ((event == FSM_PROMOTE ? check_failover_allowed
                               : check_failback_allowed)(group, node, error) != BATON_OK ||

@@ -74,7 +74,7 @@ static enum baton_err begin_operator_move(
             error, BATON_REFUSED, "%s is %s: %s. To move there anyway, add --force and --reason",
             n->name,
             n->healthy == GROUP_NO       ? "not healthy"
-            : n->healthy == GROUP_UNSURE ? "not known to be healthy"
+            : n->healthy == GROUP_UNSURE ? "of unknown health"
                                          : "not in state Standby",
             n->healthy == GROUP_YES ? n->status_why : n->health_why);
     }

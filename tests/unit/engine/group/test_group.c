@@ -971,7 +971,7 @@ TEST(unhealthy_or_unknown_node_is_not_promoted)
     mark_owner_unhealthy("smtp failed 3/3");
     fixture_set_health(&s, 1, GROUP_UNSURE, "clock unknown");
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "x", &error), BATON_REFUSED);
-    ck_assert_str_eq(error.text, "server02 is not known to be healthy: clock unknown");
+    ck_assert_str_eq(error.text, "server02 is of unknown health: clock unknown");
     fixture_set_health(&s, 1, GROUP_NO, "share failed 3/3");
     ck_assert_int_eq(fixture_propose(&s, 1, FSM_PROMOTE, "x", &error), BATON_REFUSED);
     ck_assert_str_eq(error.text, "server02 is not healthy: share failed 3/3");
