@@ -57,7 +57,9 @@ require "all groups are ready again" wait_for 60 all_groups_well
 check "a drill" lab_baton drill "$LAB_GROUP" --wait
 check "no ssh probe has failed" not lab_log_has 'ssh [a-z]* → fail'
 
-{ journal server01 && journal server02; } >"$LAB_DIR/journals"
+# Removing the address cuts the connections that are open at that moment, those that measure the drill's outage too.
+lab_log "$LAB_AT" | sed -n "s/^time=\([^.]*\).* text=\"stop $LAB_FLOATING on .*/^\1.*lost connection/p" >"$LAB_DIR/cut"
+{ journal server01 && journal server02; } | grep -vf "$LAB_DIR/cut" >"$LAB_DIR/journals"
 check "Postfix has logged the probes" grep "disconnect from .*\[$controller\] ehlo=1 mail=1 rcpt=1" "$LAB_DIR/journals"
 check "every connection to sshd has logged in" not grep -E \
     'sshd.*(preauth|kex_exchange|banner exchange|MaxStartups|penalty)' "$LAB_DIR/journals"
